@@ -257,7 +257,7 @@ void check_model_fits_file(const JobSpecification& specification) {
   // Reserve header space for the metrics, plots, intervals and the layers that a search may choose.
   constexpr std::size_t kSpareBytes = 1024U << 10U;
   const TrainingPlan& plan = specification.training();
-  Outcome last = {.job = std::string(kSpareBytes, ' ')};
+  Outcome last;
   if (plan.table.labels.size() <= kClassesNamed) {
     for (const std::string& label : plan.table.labels) {
       last.metrics[std::string(kF1Of) + label] = 0;
@@ -266,7 +266,7 @@ void check_model_fits_file(const JobSpecification& specification) {
   const formats::ModelFile model =
       trained_model(specification, last, untrained_members(specification));
   try {
-    static_cast<void>(formats::encode_model_header(model));
+    static_cast<void>(formats::encode_model_header(model, kSpareBytes));
   } catch (const Error&) {
     throw invalid_input(Diagnostic{
         .code = "metadata_too_large",

@@ -192,7 +192,7 @@ Error not_a_model(const std::string& name, const std::string& why) {
   return invalid_input(name + ": is not a model: " + plain_line(why));
 }
 
-std::string encode_model_header(const ModelFile& model) {
+std::string encode_model_header(const ModelFile& model, std::size_t spare_bytes) {
   json header = json::object();
   std::uint64_t begin = 0;
   for (const ml::Tensor& tensor : stored_tensors(model)) {
@@ -213,7 +213,7 @@ std::string encode_model_header(const ModelFile& model) {
     throw invalid_input("the model's metadata is not valid UTF-8");
   }
   text.resize((text.size() + kAlignment - 1) / kAlignment * kAlignment, ' ');
-  if (text.size() > kHeaderBytesMax) {
+  if (text.size() + spare_bytes > kHeaderBytesMax) {
     throw invalid_input("the model's metadata exceeds the limit of 16 MiB");
   }
   const std::uint64_t length = text.size();

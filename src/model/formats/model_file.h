@@ -77,8 +77,8 @@ void store_decision(const ml::Decision& decision, ModelFile& model);
 /// the JSON header, padded with spaces to a multiple of 8 bytes.
 ///
 /// The output is deterministic and independent of the tensors' data. Throws Error(kInvalidInput)
-/// if the metadata is not valid UTF-8 or the header would exceed 16 MiB.
-[[nodiscard]] std::string encode_model_header(const ModelFile& model);
+/// if the metadata is not valid UTF-8 or the header plus `spare_bytes` would exceed 16 MiB.
+[[nodiscard]] std::string encode_model_header(const ModelFile& model, std::size_t spare_bytes = 0);
 
 /// Returns views of the bytes that follow the header, in file order.
 [[nodiscard]] std::vector<std::string_view> data_section(const ModelFile& model);

@@ -411,6 +411,8 @@ TEST(ModelFile, EncodingRejectsInvalidOrOversizedMetadata) {
   model.metadata["name"] = std::string(std::size_t{16} << 20U, 'x');
   EXPECT_EQ(error_of([&] { return encode_model_header(model); }),
             "the model's metadata exceeds the limit of 16 MiB");
+  EXPECT_EQ(error_of([] { return encode_model_header(float_model(), 16U << 20U); }),
+            "the model's metadata exceeds the limit of 16 MiB");
 }
 
 }  // namespace
