@@ -18,13 +18,13 @@ gradmill_precompile(gradmill_headers_COLD FLAGS ${GRADMILL_COLD_FLAGS} LINK fmt:
                     HEADERS ${headers} <wire/CoordinatorService.h> <wire/client_types.h> <wire/web_types.h>)
 
 gradmill_library(common USES model LINK gradmill_wire_types WARM wire COLD program)
-gradmill_library(http USES common WARM server)
-gradmill_library(rest USES engine http WARM routes COLD documents)
+gradmill_library(http USES common HOT server)
+gradmill_library(rest USES engine http HOT routes COLD documents)
 gradmill_library(model_server USES rest COLD all)
 gradmill_library(node USES engine common WARM all)
 gradmill_library(client USES engine common COLD support)
 gradmill_library(cli USES client model_server COLD commands)
-gradmill_library(coordinator USES blob rest WARM scheduler serving COLD service store api program)
+gradmill_library(coordinator USES blob rest HOT serving WARM scheduler COLD service store api program)
 
 add_subdirectory(base)
 add_subdirectory(blob)

@@ -5,7 +5,7 @@ gradmill_sources(gradmill_model_rows
   SOURCES cell_text.cc cells.cc date_text.cc notation.cc number_index.cc quantity.cc spellings.cc table.cc
           text_pool.cc words.cc
           encode/compact_row.cc encode/encoder.cc encode/encoder_fit.cc encode/text_features.cc
-          profile/column_summary.cc profile/value_counts.cc
+          profile/column_summary.cc profile/row_order.cc profile/value_counts.cc
           read/array_columns.cc read/array_table.cc read/byte_input.cc read/gzip_reader.cc read/raw_rows.cc
           read/csv/line_filter.cc read/csv/text_buffer.cc read/csv/text_input.cc read/csv/text_table.cc
           read/formats/arrow_table.cc
@@ -13,7 +13,7 @@ gradmill_sources(gradmill_model_rows
 gradmill_sources(gradmill_model_schema
   SOURCES encode/encoder_text.cc encode/input_cells.cc
           profile/column_profile.cc profile/column_roles.cc profile/column_typing.cc profile/diagnostics.cc
-          profile/label_order.cc profile/row_order.cc profile/schema.cc
+          profile/label_order.cc profile/schema.cc
           table_codec.cc read/file_system.cc read/join_files.cc read/names.cc read/read_options.cc read/read_table.cc
           read/partitions.cc
           read/csv/decimal_separator.cc read/csv/dialect.cc read/csv/preamble.cc read/csv/quoted_lines.cc
