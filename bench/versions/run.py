@@ -75,7 +75,8 @@ class Comparison:
 
     def letters(self) -> None:
         def example(cluster: Deployment) -> Values:
-            return {"s": timed(cluster.client, *cluster.addresses.split(":"), LETTERS, 3, 75, 24, 0.0001)}
+            arguments = *cluster.addresses.split(":"), LETTERS, 3, 75, 24, 0.0001
+            return {"s": timed(lambda: cluster.run("client", *arguments).check_returncode())}
 
         self._compare("letters example", example, 9)
 
