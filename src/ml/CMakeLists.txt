@@ -75,6 +75,7 @@ gradmill_sources(gradmill_ml_fits
 gradmill_sources(gradmill_ml_trees
   SOURCES trees/boosting_loss.cc trees/forest.cc trees/tree_inputs.cc trees/tree_member.cc)
 gradmill_sources(gradmill_ml_boosting SOURCES trees/boosting.cc trees/tree_grower.cc LINK ${GRADMILL_XGBOOST})
+target_link_libraries(gradmill_ml_boosting PRIVATE gradmill_openmp)
 gradmill_sources(gradmill_ml_learners
   SOURCES config_check.cc learner.cc mlp/mlp_learner.cc trees/tree_learner.cc vision/cnn_config.cc vision/cnn_fit.cc
           vision/cnn_learner.cc vision/cnn_rounds.cc vision/epoch_history.cc vision/image_shard.cc)

@@ -13,7 +13,13 @@
 namespace gradmill::ml {
 namespace {
 
-void check_xgboost(int status) {
+/// Calls a function of XGBoost's C API, and throws Error(kFailed) if it fails.
+void call_xgboost(auto* function, auto... arguments) {
+  int status = 0;
+  // Even with one thread, XGBoost indexes its buffers by omp_get_thread_num(). A team of its own
+  // makes that zero when the caller is in a parallel region.
+#pragma omp parallel num_threads(1)
+  status = function(arguments...);
   if (status != 0) {
     const std::string message = XGBGetLastError();  // A stack trace follows the first line.
     throw Error(ErrorCode::kFailed, "XGBoost failed: " + message.substr(0, message.find('\n')));
@@ -77,8 +83,13 @@ TreeGrower::TreeGrower(const TreeConfig& config, std::vector<float> inputs, std:
     }
   }
   DMatrixHandle matrix = nullptr;
-  check_xgboost(XGDMatrixCreateFromMat_omp(
-      inputs.data(), rows, columns_.size(), NAN, &matrix, /*nthread=*/1));
+  call_xgboost(XGDMatrixCreateFromMat_omp,
+               inputs.data(),
+               rows,
+               columns_.size(),
+               NAN,
+               &matrix,
+               /*nthread=*/1);
   matrix_.reset(matrix);
 }
 
@@ -86,10 +97,10 @@ void TreeGrower::restart(std::uint32_t seed) {
   booster_.reset();
   DMatrixHandle matrix = matrix_.get();
   BoosterHandle booster = nullptr;
-  check_xgboost(XGBoosterCreate(&matrix, 1, &booster));
+  call_xgboost(XGBoosterCreate, &matrix, 1U, &booster);
   booster_.reset(booster);
   const auto set = [booster](const char* name, auto value) {
-    check_xgboost(XGBoosterSetParam(booster, name, fmt::format("{}", value).c_str()));
+    call_xgboost(XGBoosterSetParam, booster, name, fmt::format("{}", value).c_str());
   };
   set("nthread", 1);
   set("verbosity", 0);
@@ -115,14 +126,19 @@ void TreeGrower::grow(std::span<float> gradients, std::span<float> hessians) {
                        values.size() / width,
                        width);
   };
-  check_xgboost(XGBoosterTrainOneIter(booster_.get(),
-                                      matrix_.get(),
-                                      /*iter=*/0,
-                                      array_interface(gradients).c_str(),
-                                      array_interface(hessians).c_str()));
+  call_xgboost(XGBoosterTrainOneIter,
+               booster_.get(),
+               matrix_.get(),
+               /*iter=*/0,
+               array_interface(gradients).c_str(),
+               array_interface(hessians).c_str());
 #else
-  check_xgboost(XGBoosterBoostOneIter(
-      booster_.get(), matrix_.get(), gradients.data(), hessians.data(), gradients.size()));
+  call_xgboost(XGBoosterBoostOneIter,
+               booster_.get(),
+               matrix_.get(),
+               gradients.data(),
+               hessians.data(),
+               gradients.size());
 #endif
 }
 
@@ -132,15 +148,15 @@ std::span<const float> TreeGrower::sums() {
   const bst_ulong* shape = nullptr;
   bst_ulong rank = 0;
   const float* values = nullptr;
-  check_xgboost(
-      XGBoosterPredictFromDMatrix(booster_.get(), matrix_.get(), kMargins, &shape, &rank, &values));
+  call_xgboost(
+      XGBoosterPredictFromDMatrix, booster_.get(), matrix_.get(), kMargins, &shape, &rank, &values);
   return {values, shape[0] * shape[1]};
 }
 
 Forest TreeGrower::forest() {
   bst_ulong size = 0;
   const char* bytes = nullptr;
-  check_xgboost(XGBoosterSaveModelToBuffer(booster_.get(), R"({"format":"ubj"})", &size, &bytes));
+  call_xgboost(XGBoosterSaveModelToBuffer, booster_.get(), R"({"format":"ubj"})", &size, &bytes);
   const nlohmann::json model = nlohmann::json::from_ubjson(bytes, bytes + size);
   Forest forest;
   for (const nlohmann::json& tree :
