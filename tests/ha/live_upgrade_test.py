@@ -133,7 +133,7 @@ class LiveUpgrade(unittest.TestCase):
         self.assertEqual(head.query("job", "show", "paused-training")["state"], "paused")
 
     def replace_logins(self, head, laptop, up):
-        (old,) = (entry for entry in head.query("token", "list") if entry["name"].startswith("operator-"))
+        (old,) = (entry for entry in head.query("token", "list")["logins"] if entry["name"].startswith("operator-"))
         self.assertFalse(old.get("user"))
         self.assertIn(old["name"], up.log())
         head.gradmill("token", "revoke", old["name"])
