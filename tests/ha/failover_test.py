@@ -64,6 +64,22 @@ class Failover(Case):
         leader.start()
         wait_until(lambda: refers_to(leader, standby), "a referral")
 
+    def test_a_failed_job_resumes_on_the_next_leader(self):
+        store = self.cluster.new_store(self.postgresql)
+        leader = self.cluster.add_coordinator(*store, "--capacity-timeout", "2s")
+        self.cluster.leader()
+        standby = self.cluster.add_coordinator(*store)
+        self.cluster.add_node()
+        result = self.cluster.attach(*training(ROUNDS))
+        acknowledged = wait_until(lambda: finished_rounds(leader), "the first round")
+        self.cluster.nodes[0].kill()
+        self.assertRaisesRegex(AssertionError, "job resume", result)
+        leader.stop()
+        self.cluster.client("job", "resume", "latest")
+        self.assertGreaterEqual(finished_rounds(standby), acknowledged)
+        self.cluster.nodes[0].start()
+        self.assertEqual(self.cluster.client("job", "follow", "latest")["parameters_sha256"], expected_hash())
+
     def test_frozen_leader_returns_as_a_standby_on_the_same_ports(self):
         leader, standby = self.cluster.add_coordinators(self.postgresql, 2, any_port=True)
         with self.running_job():

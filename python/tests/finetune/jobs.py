@@ -50,7 +50,7 @@ def cluster():
     cache = os.environ.get("GRADMILL_CACHE", str(ROOT / "build/finetune"))
     variables = {"GRADMILL_CACHE": cache, "GRADMILL_PYTHON": sys.executable}
     with Deployment(environment=variables) as place, pytest.MonkeyPatch.context() as patch:
-        place.add_coordinator()
+        place.add_coordinator("--capacity-timeout", "20s")
         patch.setenv("GRADMILL_PYTHON", str(TORCH_PYTHON))
         place.environment["GRADMILL_PYTHON"] = str(TORCH_PYTHON)
         for threads in 1, 2:
@@ -82,6 +82,25 @@ def running_fit(cluster, job, fraction):
     return wait_until(find, f"{fraction} of the fit", seconds=200)
 
 
+def preempt(cluster, job, fraction):
+    """Makes the fit save a checkpoint after `fraction` of its work."""
+    address = running_fit(cluster, job, fraction)["node"]
+    urgent = "--data", "data", "--preset", "fast", "--priority", 5, "--node", address
+    cluster.client("job", "submit", "train", *urgent)
+
+
+def wait_for_end(cluster, job, checkpoint):
+    """Fails if the fit repeats work from before the fraction `checkpoint`."""
+
+    def has_ended():
+        status = cluster.client("job", "show", job)
+        assert not any(0 < fit["fraction"] < checkpoint for fit in status.get("fits", []))
+        time.sleep(0.5)
+        return status["ended"]
+
+    wait_until(has_ended, "the job", seconds=600)
+
+
 def test_a_step_matches_plain_pytorch():
     subprocess.run([TORCH_PYTHON, Path(__file__).with_name("reference_step.py")], check=True)
 
@@ -94,25 +113,32 @@ def tuned(cluster):
 
 def test_a_fit_survives_preemption_and_a_lost_node(cluster, tuned):
     submit(cluster, "moved", "images", *RESNET)
-    address = running_fit(cluster, "moved", 0.3)["node"]
-    urgent = "--data", "data", "--preset", "fast", "--priority", 5, "--node", address
-    cluster.client("job", "submit", "train", *urgent)
+    preempt(cluster, "moved", 0.3)
     address = running_fit(cluster, "moved", 0.45)["node"]
     (node,) = (node for node in cluster.nodes if node.address == address)
     node.kill()
-
-    def has_ended():
-        job = cluster.client("job", "show", "moved")
-        assert not any(0 < fit["fraction"] < 0.3 for fit in job.get("fits", [])), "it started over"
-        time.sleep(0.5)
-        return job["state"] != "running"
-
-    wait_until(has_ended, "the job", seconds=600)
+    wait_for_end(cluster, "moved", checkpoint=0.3)
     node.start()
     cluster.wait_for_nodes()
     moved = cluster.client("job", "follow", "moved")
     assert moved["parameters_sha256"] == tuned["parameters_sha256"]
     assert moved["epochs"] == tuned["epochs"]
+
+
+def test_a_failed_job_resumes_from_its_checkpoint(cluster, tuned):
+    submit(cluster, "resumed", "images", *RESNET)
+    preempt(cluster, "resumed", 0.3)
+    for node in cluster.nodes:
+        node.stop()
+    with pytest.raises(AssertionError, match="job resume resumed"):
+        cluster.client("job", "follow", "resumed")
+    for node in cluster.nodes:
+        node.start()
+    cluster.wait_for_nodes()
+    cluster.client("job", "resume", "resumed")
+    wait_for_end(cluster, "resumed", checkpoint=0.3)
+    resumed = cluster.client("job", "follow", "resumed")
+    assert resumed["parameters_sha256"] == tuned["parameters_sha256"]
 
 
 def test_rounds_use_all_nodes_and_survive_a_restart(cluster):
