@@ -92,6 +92,8 @@ def job_that_lost_a_node(release, *values):
         assert job.result()["parameters_sha256"] == expected
     assert job.result()["registered"] == "m@1"
     release.wait_for_nodes(2)
+    for pod in release.pods("coordinator"):  # A new standby has no log until it runs.
+        release.kubectl("wait", "pod", pod, "--for=jsonpath={.status.phase}=Running", "--timeout=3m")
 
 
 def assert_no_secret_leaks(release, *others):
