@@ -27,8 +27,8 @@ class Certificates {
   void add_server(const std::string& name, const std::string& host) const;
   /// Reissues the certificate of `name` with the given X.509 extensions and validity in days.
   void sign_again(const std::string& name, const std::string& extensions, int days) const;
-  /// Like sign_again(), but the certificate is not valid yet.
-  void sign_for_later(const std::string& name) const;
+  /// Like sign_again(), but the certificate has no extensions and is valid only in `year`.
+  void sign_for_year(const std::string& name, int year) const;
   /// Like sign_again(), but the certificate is self-signed.
   void sign_by_itself(const std::string& name) const;
 

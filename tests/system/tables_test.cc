@@ -185,7 +185,7 @@ TEST_F(Tables, SearchKeepsItsHashAndFinishedFitsAcrossCrashes) {
   cluster.restart_coordinator();
   EXPECT_GE(cluster.ask({"job", "list"}).at(0).at("round"), 34);
   const std::string hash = finish(client);
-  EXPECT_EQ(hash, here(words).at("parameters_sha256"));
+  EXPECT_EQ(here(words).at("parameters_sha256"), hash);
 }
 
 TEST_F(Tables, LabelInTheFirstColumnMustBeSpecified) {

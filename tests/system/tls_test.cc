@@ -184,9 +184,9 @@ TEST_F(TlsCluster, RejectsInvalidFiles) {
   TlsFiles files = certificates_.of("node");
   files.cert = certificates_.path("none.crt");
   refused(options_of(files), files.cert);
-  certificates_.sign_again("node", test::kLoopbackServer, -1);
+  certificates_.sign_for_year("node", 2020);
   refused(as("node"), "the certificate expired on ");
-  certificates_.sign_for_later("coordinator");
+  certificates_.sign_for_year("coordinator", 2090);
   refused(as("coordinator"), "the certificate is not valid before ");
   std::filesystem::permissions(certificates_.path("viewer.key"), std::filesystem::perms(0604));
   refused(as("viewer"), "others can read or change this key");

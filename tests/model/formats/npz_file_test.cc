@@ -181,6 +181,8 @@ TEST(NpzFile, RejectsCompressedOrEncryptedArray) {
   bytes = encode_npz(float_model());
   bytes[6] |= 1;
   bytes[central + 8] |= 1;
+  // The content's size excludes an encryption header of 12 bytes.
+  bytes[central + 24] = bytes[22] = static_cast<char>(bytes[22] - 12);
   EXPECT_THAT(archive_error(bytes), EndsWith("'layers.0.weight.npy' is encrypted"));
 }
 

@@ -139,14 +139,14 @@ TEST_F(TlsCredentials, RejectsEncryptedKeyWithoutPrompting) {
 }
 
 TEST_F(TlsCredentials, RejectsExpiredCertificate) {
-  certificates_.sign_again("coordinator", kLoopbackServer, -1);
+  certificates_.sign_for_year("coordinator", 2020);
   EXPECT_THAT(load_result(files_),
               AllOf(StartsWith(files_.cert + ": the certificate expired on "),
                     HasSubstr("; issue a new certificate")));
 }
 
 TEST_F(TlsCredentials, RejectsNotYetValidCertificate) {
-  certificates_.sign_for_later("coordinator");
+  certificates_.sign_for_year("coordinator", 2090);
   EXPECT_THAT(load_result(files_),
               AllOf(StartsWith(files_.cert + ": the certificate is not valid before Jan  1 "),
                     HasSubstr("2090"),

@@ -403,7 +403,7 @@ TEST_F(Tls, ServerRejectsInvalidClientCertificates) {
 
   TlsPeer nobody(address_of(*server_), [](SSL_CTX*) {});
   EXPECT_FALSE(nobody.is_served());
-  certificates_.sign_again("alice", "extendedKeyUsage=clientAuth", -1);
+  certificates_.sign_for_year("alice", 2020);
   EXPECT_FALSE(is_served_with(certificates_.of("alice"))) << "expired";
   certificates_.sign_again("alice", "extendedKeyUsage=serverAuth", 1);
   EXPECT_FALSE(is_served_with(certificates_.of("alice"))) << "no certificate for clients";
