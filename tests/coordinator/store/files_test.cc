@@ -71,6 +71,16 @@ TEST_P(StoreContract, FileChangesAreAtomicAndIdempotentAcrossLeaders) {
   EXPECT_EQ(leader_->download({"b"}), "two");
 }
 
+TEST_P(StoreContract, ExpiresTheIdempotencyKeysOfFileChanges) {
+  for (const char* const name : {"a", "b", "c"}) {
+    std::ignore = leader_->upload(name, "content");
+    sandbox_.connect()->query("UPDATE file_calls SET number = number - $1",
+                              {std::chrono::milliseconds(std::chrono::hours(16)).count()});
+    std::ignore = leader_->files->remove(std::array{FileRef{name}}, name);
+  }
+  EXPECT_EQ(sandbox_.connect()->query("SELECT name FROM file_calls").size(), 2U);
+}
+
 TEST_P(StoreContract, RepackingRemovesADeletedFileFromASharedChunk) {
   FileStore& files = *leader_->files;
   const Blob chunk = make_blob("oneSECRETtwo");
