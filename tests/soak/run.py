@@ -9,6 +9,7 @@ import concurrent.futures
 import contextlib
 import os
 import random
+import sqlite3
 import sys
 import threading
 import time
@@ -74,6 +75,13 @@ class Cluster:
     def objects(self):
         return list(self.state.glob("blobs/*/*-*-*"))
 
+    def log_megabytes(self):
+        """Returns the size of the audit log and the idempotency keys, with their indexes."""
+        query = """SELECT sum(pgsize) / 1e6 FROM dbstat JOIN sqlite_schema USING (name)
+                   WHERE tbl_name IN ('audit', 'calls', 'file_calls')"""
+        with contextlib.closing(sqlite3.connect(f"file:{self.state}/gradmill.db?mode=ro", uri=True)) as database:
+            return database.execute(query).fetchone()[0]
+
     def sample(self):
         """Yields the name, limit and value of each measurement."""
         wait_until(lambda: self.account.live_nodes().keys() == {"local-1", "steady", "restarted"}, "all nodes")
@@ -84,7 +92,10 @@ class Cluster:
             yield f"{name}: descriptors", Limit(slack=3), process.num_fds()
             yield f"{name}: threads", Limit(slack=3), process.num_threads()
         yield "node: worker processes", Limit(slack=1), len(self.measured["node"].children())
-        yield "store: MB", Limit(1.05), megabytes([*self.objects(), *self.state.glob("gradmill.db*")])
+        # The logs need a day or more to reach their limits. Until then, linear growth gives a factor of 5/3.
+        logs = self.log_megabytes()
+        yield "store: logs, MB", Limit(1.8), logs
+        yield "store: all else, MB", Limit(1.02), megabytes([*self.objects(), *self.state.glob("gradmill.db*")]) - logs
 
 
 def serve(work, stopped):
