@@ -4,35 +4,17 @@
 #include <map>
 #include <utility>
 
-#include <fmt/core.h>
-
 #include "base/event_log.h"
-#include "base/number.h"
-#include "base/random_id.h"
 #include "coordinator/store/blob_parts.h"
 #include "coordinator/store/blob_refs.h"
+#include "coordinator/store/blob_usage.h"
 #include "coordinator/store/codec.h"
+#include "coordinator/store/object_keys.h"
 
 namespace gradmill::coordinator::storage {
 namespace {
 
-// These limits keep write transactions short.
-constexpr std::size_t kBlobsPerTransaction = 256;
-constexpr std::uint64_t kInlineBytesPerTransaction = 4U << 20U;
-
-constexpr unsigned kKeyRandomDigits = 16;
-
-/// Returns the digest in an object key of the form STORE_ID/SHA256-EPOCH-RANDOM, or else nullopt.
-std::optional<std::string> digest_in_key(std::string_view key) {
-  const std::string_view name = key.substr(key.find('/') + 1);
-  const std::size_t first = name.find('-');
-  const std::size_t last = name.rfind('-');
-  const bool matches = first == 2 * Digest::kBytes && last > first &&
-                       name.size() == last + 1 + kKeyRandomDigits &&
-                       name.find_first_not_of("0123456789abcdef-") == std::string_view::npos &&
-                       parse_integer<std::uint64_t>(name.substr(first + 1, last - first - 1));
-  return matches ? std::optional<std::string>(name.substr(0, first)) : std::nullopt;
-}
+constexpr std::uint64_t kInlineBytesPerTransaction = 4U << 20U;  // Keeps transactions short.
 
 /// Returns the blob's row, if any: size, object key and inline data.
 SqlRows find_entry(SqlConnection& sql, const std::string& digest) {
@@ -58,78 +40,7 @@ std::span<const Blob> insert_inline(SqlConnection& sql, std::span<const Blob> bl
   return blobs.subspan(count);
 }
 
-void add_garbage(Garbage& garbage, const std::string& name, std::uint64_t bytes) {
-  garbage.files.push_back(name);
-  garbage.bytes += bytes;
-}
-
 }  // namespace
-
-/// Tracks which blobs are pinned, and which are known to be stored intact. Thread-safe.
-class BlobCatalog::Usage : public std::enable_shared_from_this<Usage> {
- public:
-  [[nodiscard]] BlobPin pin(std::span<const Blob> blobs) {
-    std::vector<BlobRef> refs(blobs.size());
-    std::ranges::transform(blobs, refs.begin(), &Blob::ref);
-    return pin(refs);
-  }
-
-  [[nodiscard]] BlobPin pin(std::span<const BlobRef> blobs) {
-    HexDigests digests;
-    for (const BlobRef& ref : blobs) {
-      digests.insert(ref.digest.hex());
-    }
-    {
-      const std::lock_guard lock(mutex_);
-      pinned_.insert(digests.begin(), digests.end());
-    }
-    return {this, [self = shared_from_this(), digests = std::move(digests)](void*) {
-              const std::lock_guard lock(self->mutex_);
-              for (const std::string& digest : digests) {
-                self->pinned_.erase(self->pinned_.find(digest));
-              }
-            }};
-  }
-
-  [[nodiscard]] bool is_pinned(const std::string& digest) {
-    const std::lock_guard lock(mutex_);
-    return pinned_.contains(digest);
-  }
-
-  /// Returns false if the blob is pinned. Otherwise the caller may delete it in the current write
-  /// transaction: a thread that pins it later will store it again.
-  [[nodiscard]] bool claim_for_deletion(const std::string& digest) {
-    const std::lock_guard lock(mutex_);
-    if (pinned_.contains(digest)) {
-      return false;
-    }
-    intact_.erase(digest);
-    return true;
-  }
-
-  [[nodiscard]] bool is_intact(const std::string& digest) {
-    const std::lock_guard lock(mutex_);
-    return intact_.contains(digest);
-  }
-
-  /// The caller must have pinned the blobs before it stored them.
-  void mark_intact(std::span<const Blob> blobs) {
-    const std::lock_guard lock(mutex_);
-    for (const Blob& stored : blobs) {
-      intact_.insert(stored.ref.digest.hex());
-    }
-  }
-
-  void mark_unverified(const std::string& digest) {
-    const std::lock_guard lock(mutex_);
-    intact_.erase(digest);
-  }
-
- private:
-  std::mutex mutex_;
-  std::multiset<std::string> pinned_;
-  HexDigests intact_;
-};
 
 BlobCatalog::BlobCatalog(Database& database,
                          std::unique_ptr<blob::BlobStore> objects,
@@ -139,7 +50,7 @@ BlobCatalog::BlobCatalog(Database& database,
       objects_(std::move(objects)),
       store_id_(std::move(store_id)),
       disks_(std::move(disks)),
-      usage_(std::make_shared<Usage>()) {}
+      usage_(std::make_shared<BlobUsage>()) {}
 
 BlobPin BlobCatalog::pin(std::span<const BlobRef> blobs) { return usage_->pin(blobs); }
 
@@ -268,10 +179,7 @@ void BlobCatalog::upload(std::span<const Blob> blobs, Reserve reserve) {
     if (object_key(entry).empty() || !load(digest, entry)) {
       previous_keys[digest] = object_key(entry);
       bytes += given.ref.bytes;
-      uploads.push_back(
-          {fmt::format(
-               "{}/{}-{}-{}", store_id_, digest, database_.epoch(), random_id(kKeyRandomDigits)),
-           given});
+      uploads.push_back({new_object_key(store_id_, digest, database_.epoch()), given});
     }
   }
   if (uploads.empty()) {
@@ -432,96 +340,6 @@ bool BlobCatalog::delete_objects(const std::vector<std::string>& keys) try {
   log_event(
       {.level = LogLevel::kWarning, .event = "blob_not_deleted", .message = error.log_message()});
   return false;
-}
-
-std::vector<blob::ObjectInfo> BlobCatalog::find_orphans() {
-  // List first: if the fence still holds afterwards, no later leader wrote any of these objects.
-  std::vector<blob::ObjectInfo> objects = objects_->list(store_id_);
-  const PooledConnection sql = database_.begin_write();
-  std::set<std::string> known;
-  for (const SqlRow& row :
-       sql->query("SELECT object_key FROM blobs WHERE object_key IS NOT NULL")) {
-    known.insert(row[0].string());
-  }
-  std::erase_if(objects, [&](const blob::ObjectInfo& object) {
-    const std::optional<std::string> digest = digest_in_key(object.key);
-    return !digest || known.contains(object.key) || usage_->is_pinned(*digest);
-  });
-  return objects;
-}
-
-void BlobCatalog::release_unused_parts() {
-  const PooledConnection sql = database_.begin_write();
-  for (const std::string& digest : unreferenced_wholes(*sql)) {
-    if (usage_->claim_for_deletion(digest)) {
-      schema::kBlobRefs.remove(*sql, owner::kPart + digest);
-    }
-  }
-  sql->commit();
-}
-
-Garbage BlobCatalog::collect_garbage() {
-  staged_.release_expired();
-  // Orphans come first, because deleting them works even on a full disk.
-  Garbage garbage;
-  for (const blob::ObjectInfo& orphan : find_orphans()) {
-    if (!delete_objects({orphan.key})) {
-      break;
-    }
-    add_garbage(garbage, orphan.key, orphan.bytes);
-  }
-  release_unused_parts();
-  const SqlRows unreferenced = database_.reader()->query(
-      "SELECT digest, bytes FROM blobs"
-      " WHERE NOT EXISTS (SELECT 1 FROM blob_refs WHERE content = digest)");
-  for (std::span<const SqlRow> remaining = unreferenced; !remaining.empty();) {
-    const auto batch = remaining.first(std::min(remaining.size(), kBlobsPerTransaction));
-    remaining = remaining.subspan(batch.size());
-    std::vector<std::string> keys;
-    {
-      const PooledConnection sql = database_.begin_write();
-      for (const SqlRow& row : batch) {
-        const std::string digest = row[0].string();
-        if (usage_->claim_for_deletion(digest) && delete_row(*sql, digest, keys)) {
-          add_garbage(garbage, digest, row[1].integer<std::uint64_t>());
-        }
-      }
-      sql->commit();
-    }
-    delete_objects(keys);
-  }
-  database_.unfenced_writer()->shrink();
-  return garbage;
-}
-
-Garbage BlobCatalog::list_garbage(const References& ignored) {
-  Garbage garbage;
-  for (const blob::ObjectInfo& orphan : find_orphans()) {
-    add_garbage(garbage, orphan.key, orphan.bytes);
-  }
-  const PooledConnection sql = database_.reader();
-  sql->begin_read();
-  HexDigests referenced;
-  std::multimap<std::string, std::string> parts;  // By the digest of their whole.
-  for (const SqlRow& row : sql->query("SELECT name, number, content FROM blob_refs")) {
-    if (const std::string name = row[0].string(); name.starts_with(owner::kPart)) {
-      parts.emplace(name.substr(name.find('/') + 1), row[2].string());
-    } else if (!ignored.contains({name, row[1].integer()})) {
-      referenced.insert(row[2].string());
-    }
-  }
-  for (const auto& [whole, part] : parts) {
-    if (referenced.contains(whole) || usage_->is_pinned(whole)) {
-      referenced.insert(part);
-    }
-  }
-  for (const SqlRow& row : sql->query("SELECT digest, bytes FROM blobs")) {
-    const std::string digest = row[0].string();
-    if (!referenced.contains(digest) && !usage_->is_pinned(digest)) {
-      add_garbage(garbage, digest, row[1].integer<std::uint64_t>());
-    }
-  }
-  return garbage;
 }
 
 std::uint64_t BlobCatalog::total_bytes() {

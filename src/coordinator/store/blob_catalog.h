@@ -21,11 +21,15 @@ namespace gradmill::coordinator::storage {
 
 /// Blobs up to this size are stored in the database, so a small checkpoint costs one fsync.
 inline constexpr std::uint64_t kInlineBlobBytes = 256U << 10U;
+/// The number of blobs that one write transaction inserts or deletes, so that it stays short.
+inline constexpr std::size_t kBlobsPerTransaction = 256;
 
 /// SHA-256 digests in hexadecimal, as the database stores them.
 using HexDigests = std::set<std::string>;
 /// Rows of the table `blob_refs`, as owner and number.
 using References = std::set<std::pair<std::string, std::int64_t>>;
+
+class BlobUsage;
 
 /// Maps digests to inline bytes or object keys, and deletes blobs that are neither referenced in
 /// the table `blob_refs` nor pinned. README.md explains why deletion is safe. Thread-safe.
@@ -76,8 +80,6 @@ class BlobCatalog {
   [[nodiscard]] std::uint64_t total_bytes();
 
  private:
-  class Usage;
-
   [[nodiscard]] std::optional<Blob> load(const std::string& digest,
                                          const SqlRows& entry,
                                          BlobCache* cache = nullptr);
@@ -106,7 +108,7 @@ class BlobCatalog {
   const std::string store_id_;
   const std::unique_ptr<StoreDisks> disks_;
   std::atomic<std::uint64_t> failed_writes_ = 0;
-  const std::shared_ptr<Usage> usage_;  // Shared with pins, which may outlive the catalog.
+  const std::shared_ptr<BlobUsage> usage_;  // Shared with pins, which may outlive the catalog.
   StagedPins staged_;
   HexDigests superseded_;  // Those that are still pinned. Guarded by the write transaction.
 };
