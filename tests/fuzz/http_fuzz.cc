@@ -26,6 +26,7 @@ class GivenBytes final : public rpc::Stream {
   }
   /// Reads stop after each chunk, so that WebSocket frames are split at any position.
   bool is_idle() const noexcept override { return std::exchange(is_quiet_, false); }
+  [[nodiscard]] bool has_buffered_input() const noexcept override { return true; }
   rpc::StreamStep handshake() override { return {}; }
   void close() noexcept override {}
   int fd() const noexcept override { return -1; }

@@ -73,6 +73,15 @@ class HostileBytes(Case):
         some = GET + b"\r\n" + upload + GET.replace(b"GET /livez", b"HEAD /no") + b"\r\n"
         self.assertEqual(statuses(self.connect(some * 5 + GET + b"Connection: close\r\n\r\n")), [200, 200, 404] * 5 + [200])
 
+    def test_pipelined_requests_do_not_wait_in_a_buffer(self):
+        self.start_with_auto_tls()
+        # They arrive in one TLS record, and each ends where a read of the socket or of OpenSSL's buffer ends.
+        requests = [(GET + b"Connection: %s\r\nX: " % word).ljust(1020, b"x") + b"\r\n\r\n"
+                    for word in [b"keep-alive"] * 7 + [b"close"]]
+        peer = self.tls.wrap_socket(self.connect(), server_hostname="127.0.0.1")
+        peer.sendall(b"".join(requests))
+        self.assertEqual(statuses(peer), [200] * 8)
+
     def test_slow_and_silent_peers_run_out_of_time(self):
         self.start(nodes=0)
         silent = self.connect()

@@ -106,7 +106,14 @@ class Connection final : public Exchange {
   /// Waits for the next request to start. Returns false if the client or the server is closing.
   bool await_request(std::chrono::milliseconds timeout) {
     socket_.set_deadline(Clock::now() + timeout, limits_.drain.get());
-    return !limits_.drain->triggered() && (buffer_.size() > 0 || receive(1024));
+    if (limits_.drain->triggered()) {
+      return false;
+    }
+    if (buffer_.size() > 0) {
+      return true;
+    }
+    socket_.await_input();
+    return receive(1024);
   }
 
   Response handle_request() try {

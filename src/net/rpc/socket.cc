@@ -121,6 +121,12 @@ void Socket::handshake() {
   }
 }
 
+void Socket::await_input() {
+  if (ahead_first_ == ahead_end_ && !stream_->has_buffered_input()) {
+    wait(POLLIN);
+  }
+}
+
 std::uint32_t Socket::read(std::uint8_t* buffer, std::uint32_t bytes) {
   if (ahead_first_ == ahead_end_) {
     if (bytes == 0 || bytes >= ahead_.size()) {

@@ -69,6 +69,9 @@ class Socket final : public apache::thrift::transport::TVirtualTransport<Socket>
 
   /// Performs the TLS handshake, which must precede any read or write. Does nothing without TLS.
   void handshake();
+  /// Waits until read() is likely to succeed. This saves a failed system call when no input is
+  /// expected yet, as between a response and the next request.
+  void await_input();
   /// Reads up to `bytes` bytes and returns the count, which is 0 only at EOF or if `bytes` is 0.
   std::uint32_t read(std::uint8_t* buffer, std::uint32_t bytes);
   /// Writes the entire buffer, blocking until it is written or the deadline expires.

@@ -40,6 +40,8 @@ class Stream {
   virtual StreamStep write(const std::uint8_t* buffer, std::uint32_t bytes) = 0;
   /// Returns whether the stream is open and has neither unread data nor a pending EOF.
   [[nodiscard]] virtual bool is_idle() const noexcept = 0;
+  /// Returns whether the stream holds input that its descriptor no longer reports as readable.
+  [[nodiscard]] virtual bool has_buffered_input() const noexcept = 0;
   virtual void close() noexcept = 0;
 
   /// Returns the socket's file descriptor, or a negative value after close().
@@ -57,6 +59,7 @@ class PlainStream final : public Stream {
   StreamStep read(std::uint8_t* buffer, std::uint32_t bytes) override;
   StreamStep write(const std::uint8_t* buffer, std::uint32_t bytes) override;
   [[nodiscard]] bool is_idle() const noexcept override;
+  [[nodiscard]] bool has_buffered_input() const noexcept override { return false; }
   void close() noexcept override { fd_.close(); }
   [[nodiscard]] int fd() const noexcept override { return fd_.get(); }
   [[nodiscard]] std::optional<PeerIdentity> peer() const override { return std::nullopt; }

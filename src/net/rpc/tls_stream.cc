@@ -153,9 +153,9 @@ StreamStep TlsStream::write(const std::uint8_t* buffer, std::uint32_t bytes) {
   return step;
 }
 
-bool TlsStream::is_idle() const noexcept {
-  return SSL_has_pending(ssl_.get()) == 0 && is_socket_idle(fd());
-}
+bool TlsStream::is_idle() const noexcept { return !has_buffered_input() && is_socket_idle(fd()); }
+
+bool TlsStream::has_buffered_input() const noexcept { return SSL_has_pending(ssl_.get()) != 0; }
 
 void TlsStream::close() noexcept {
   if (std::exchange(usable_, false)) {

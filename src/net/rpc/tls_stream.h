@@ -53,6 +53,7 @@ class TlsStream final : public Stream {
   StreamStep read(std::uint8_t* buffer, std::uint32_t bytes) override;
   StreamStep write(const std::uint8_t* buffer, std::uint32_t bytes) override;
   [[nodiscard]] bool is_idle() const noexcept override;
+  [[nodiscard]] bool has_buffered_input() const noexcept override;
   void close() noexcept override;
   [[nodiscard]] int fd() const noexcept override { return fd_.get(); }
   [[nodiscard]] std::optional<PeerIdentity> peer() const override;
