@@ -26,7 +26,9 @@ void add_cell_errors(const table::Column& column,
                ? is_date && !table::parse_date_or_iso(column.format_cell(cell), input.date_format)
                : is_unparsable_text(cell, column, input);
   };
-  const auto invalid = std::count_if(column.cells.begin(), column.cells.end(), is_invalid);
+  const table::Cells others = column.cells.without_numbers();
+  const table::Cells& suspects = is_date ? column.cells : others;
+  const auto invalid = std::count_if(suspects.begin(), suspects.end(), is_invalid);
   const bool rejects_invalid =
       invalid > 0 && !has_few_invalid_cells(static_cast<std::size_t>(invalid), column);
   const std::string expected = is_date ? "dates in the format " + input.date_format : "numbers";

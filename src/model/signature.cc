@@ -1,6 +1,7 @@
 #include "model/signature.h"
 
 #include <algorithm>
+#include <bit>
 #include <iterator>
 #include <map>
 #include <numeric>
@@ -144,13 +145,14 @@ std::vector<std::uint16_t> classes_of(const table::Column& column,
   const LabelIndex index(labels, header);
   std::vector<std::uint16_t> classes;
   classes.reserve(rows.size());
-  // Saves lookups, since rows are usually sorted by label.
-  std::optional<std::pair<table::Cell, table::Cell>> last;
+  // Formatting a label takes far longer than looking up the bits of its cell and style.
+  std::map<std::pair<std::uint64_t, std::uint64_t>, std::uint16_t> seen;
   for (const std::uint32_t row : rows) {
     const table::Cell cell = column.cells[row];
-    const std::pair key(cell, column.spellings.style(row, cell));
-    if (std::exchange(last, key) == key) {
-      classes.push_back(classes.back());
+    const std::pair key(std::bit_cast<std::uint64_t>(cell),
+                        std::bit_cast<std::uint64_t>(column.spellings.style(row, cell)));
+    if (const auto entry = seen.find(key); entry != seen.end()) {
+      classes.push_back(entry->second);
       continue;
     }
     const std::optional<std::size_t> found =
@@ -160,6 +162,9 @@ std::vector<std::uint16_t> classes_of(const table::Column& column,
       throw invalid_input(fmt::format("row {} has a label that the model does not know", row + 1));
     }
     classes.push_back(static_cast<std::uint16_t>(found.value_or(labels.size())));
+    if (seen.size() < ml::kUnitsMax) {  // Each row may have another unknown label.
+      seen.emplace(key, classes.back());
+    }
   }
   return classes;
 }

@@ -15,6 +15,7 @@
 #include "engine/plan/row_split.h"
 #include "engine/test_tables.h"
 #include "model/formats/shard_blob.h"
+#include "model/signature.h"
 #include "table/peak_memory.h"
 
 namespace gradmill::engine {
@@ -382,6 +383,18 @@ TEST(Recipe, ExplicitEpochsSetThePassesOverTablesOfAnySize) {
     options.effort = effort;
     EXPECT_EQ(plan_for({kRows, 150, 7}, options).networks.at(0).epochs, 50U);
   }
+}
+
+TEST(GroundTruth, TellsInterleavedSpellingsOfOneNumberApart) {
+  std::string text = "x,y\n";
+  for (int n = 0; n < 60; ++n) {
+    text += std::to_string(std::sin(n)) + (n % 2 == 0 ? ",3.1\n" : ",3.10\n");
+  }
+  const TableOrigin origin = job_of({text}).specification.training().table;
+  const model::Signature signature = {table::Encoder::from_text(origin.encoder), origin.labels};
+  const table::Table rows = table::table_of("x,y\n0,3.10\n0,3.1\n0,7\n0,3.10\n0,7\n0,3.1\n");
+  EXPECT_THAT(signature.ground_truth(rows, model::rows_from(0, 6)).labels,
+              testing::ElementsAre(1, 0, 2, 1, 2, 0));
 }
 
 }  // namespace

@@ -212,11 +212,6 @@ std::vector<std::string> Header::target_names(const std::string& unnamed) const 
   return all;
 }
 
-bool NumericInput::can_encode(double number) const {
-  constexpr double kFloatOverflow = 0x1.ffffffp127;  // Smallest value that overflows a float.
-  return is_clipped || std::abs((number - mean) / deviation) < kFloatOverflow;
-}
-
 bool NumericInput::treats_as_missing(std::string_view word) const {
   return allows_invalid_text &&
          (date_format.empty() || word.find_first_of("123456789") == std::string_view::npos);

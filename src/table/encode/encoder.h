@@ -2,6 +2,7 @@
 #pragma once
 
 #include <array>
+#include <cmath>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -53,7 +54,10 @@ struct NumericInput {
   std::vector<double> codes{};
 
   /// Returns whether `number` can be encoded as a model feature without overflowing a float.
-  [[nodiscard]] bool can_encode(double number) const;
+  [[nodiscard]] bool can_encode(double number) const {
+    constexpr double kFloatOverflow = 0x1.ffffffp127;  // Smallest value that overflows a float.
+    return is_clipped || std::abs((number - mean) / deviation) < kFloatOverflow;
+  }
   /// Returns whether the unparsable `text` is treated as a missing value. In a date column, text
   /// with a non-zero digit never is, because it may be a date in another format.
   [[nodiscard]] bool treats_as_missing(std::string_view text) const;
