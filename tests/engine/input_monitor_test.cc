@@ -126,5 +126,26 @@ TEST_F(InputMonitoring, UsesTheEncoderIfTheProfileIsAbsentOrInvalid) {
   }
 }
 
+TEST_F(InputMonitoring, ARequestIsWarnedOfOneMissingValueOrTenShiftedValues) {
+  const auto codes = [&](int rows, table::Cell mass) {
+    table::CellRows request;
+    for (int n = 0; n < rows; ++n) {
+      for (const table::EncodedColumn& column : signature_.encoder.columns()) {
+        request.cells.push_back(column.name == "mass" ? mass : table::Cell::of_number(0));
+      }
+    }
+    Strings found;
+    for (const Diagnostic& warning : signature_.drift_warnings(request, {})) {
+      if (warning.column == "mass") {
+        found.push_back(warning.code);
+      }
+    }
+    return found;
+  };
+  EXPECT_EQ(codes(1, table::Cell()), Strings{"unseen_values"});
+  EXPECT_EQ(codes(9, table::Cell::of_number(4e6)), Strings());
+  EXPECT_EQ(codes(10, table::Cell::of_number(4e6)), Strings{"out_of_range"});
+}
+
 }  // namespace
 }  // namespace gradmill::engine

@@ -100,8 +100,11 @@ void add_counts(InputCounts& total, const InputCounts& part) {
   total.rows += part.rows;
   total.columns.resize(std::max(total.columns.size(), part.columns.size()));
   for (std::size_t k = 0; k < part.columns.size(); ++k) {
-    std::ranges::transform(
-        total.columns[k], part.columns[k], total.columns[k].begin(), std::plus());
+    const InputCounts::Column added = part.columns[k];  // A copy cannot alias, so this vectorises.
+#pragma GCC unroll 8
+    for (std::size_t kind = 0; kind < added.size(); ++kind) {
+      total.columns[k][kind] += added[kind];
+    }
   }
 }
 

@@ -13,6 +13,8 @@ namespace {
 
 using ToleratedShares = std::array<double, InputCounts::kKinds>;
 
+constexpr std::uint64_t kHalfLifeRows = 100;
+
 double count_ratio(std::uint64_t count, std::uint64_t total) {
   return total == 0 ? 0 : static_cast<double>(count) / static_cast<double>(total);
 }
@@ -53,11 +55,7 @@ ToleratedShares tolerated_shares(const table::EncodedColumn& known,
 
 /// Reduces the weight of earlier rows. A sparse column keeps enough non-zero values for a test.
 void decay_counts(InputCounts& recent) {
-  constexpr std::uint64_t kHalfLifeRows = 100;
   constexpr std::uint64_t kNonZeroMin = 10;
-  if (recent.rows < 2 * kHalfLifeRows) {
-    return;
-  }
   const InputCounts before = recent;
   rescale_counts(recent, kHalfLifeRows);
   for (std::size_t k = 0; k < recent.columns.size(); ++k) {
@@ -154,12 +152,20 @@ InputMonitor::InputMonitor(const Signature& signature)
   counters_.classes.resize(classes_.size());
 }
 
+void InputMonitor::Counters::merge_pending() {
+  add_counts(total, pending);
+  add_counts(recent, pending);
+  pending = {};
+}
+
 void InputMonitor::add(const InputCounts& inputs, const PredictionsView& predictions) {
   const std::lock_guard lock(mutex_);
   if (inputs.columns.size() == columns_.size()) {
-    decay_counts(counters_.recent);
-    add_counts(counters_.recent, inputs);
-    add_counts(counters_.total, inputs);
+    if (counters_.recent.rows + counters_.pending.rows >= 2 * kHalfLifeRows) {
+      counters_.merge_pending();
+      decay_counts(counters_.recent);
+    }
+    add_counts(counters_.pending, inputs);
   }
   for (std::size_t row = 0, rows = predictions.rows(); row < rows; ++row) {
     if (!predictions.error_at(row)) {
@@ -189,8 +195,9 @@ void InputMonitor::count_prediction(const PredictionsView& row) {
 
 InputStatistics InputMonitor::statistics() const {
   std::unique_lock lock(mutex_);
-  const Counters now = counters_;
+  Counters now = counters_;
   lock.unlock();
+  now.merge_pending();
 
   const auto compare = [&](std::uint64_t count, std::uint64_t rows, std::uint64_t training) {
     return InputStatistics::Share{

@@ -7,7 +7,7 @@
 
 namespace gradmill::model {
 
-/// Keeps only counters, about 350 bytes per column. Thread-safe.
+/// Keeps only counters, about 400 bytes per column. Thread-safe.
 ///
 /// Warnings refer to recent rows, whose weight halves about every 100 rows. They therefore appear
 /// soon after any amount of normal traffic, and end when the input is fixed.
@@ -40,8 +40,11 @@ class InputMonitor {
   struct Counters {
     InputCounts total;
     InputCounts recent;
+    InputCounts pending;  // Belongs to both, so that a request updates only one set of counters.
     std::uint64_t predictions = 0;
     std::vector<std::uint64_t> classes;
+
+    void merge_pending();
   };
 
   void count_prediction(const PredictionsView& row);
