@@ -1,6 +1,5 @@
 #include "rest/json_body.h"
 
-#include <array>
 #include <charconv>
 #include <iterator>
 #include <utility>
@@ -86,6 +85,7 @@ class TreeBuilder final : public JsonListener {
   explicit TreeBuilder(json& root) : root_(root) {
     constexpr std::size_t kUsualDepth = 4;
     open_.reserve(kUsualDepth);
+    elements_.reserve(kBufferedElementsMax);
   }
 
   void scalar(const std::string& key, json value) override {
@@ -93,8 +93,8 @@ class TreeBuilder final : public JsonListener {
       put(key, std::move(value));
       return;
     }
-    elements_[waiting_++] = std::move(value);
-    if (waiting_ == elements_.size()) {
+    elements_.push_back(std::move(value));
+    if (elements_.size() == kBufferedElementsMax) {
       append_elements();
     }
   }
@@ -108,12 +108,15 @@ class TreeBuilder final : public JsonListener {
   }
 
  private:
+  static constexpr std::size_t kBufferedElementsMax = 32;
+
   void append_elements() {
-    if (waiting_ > 0) {
+    if (!elements_.empty()) {
       auto& array = open_.back()->get_ref<json::array_t&>();
-      const auto first = std::make_move_iterator(elements_.data());
-      array.insert(
-          array.end(), first, first + static_cast<std::ptrdiff_t>(std::exchange(waiting_, 0)));
+      array.insert(array.end(),
+                   std::make_move_iterator(elements_.begin()),
+                   std::make_move_iterator(elements_.end()));
+      elements_.clear();
     }
   }
 
@@ -129,8 +132,7 @@ class TreeBuilder final : public JsonListener {
   json& root_;
   std::vector<json*> open_;  // From the root inwards.
   // Buffers the innermost array's elements, so that a short row needs only one allocation.
-  std::array<json, 32> elements_;
-  std::size_t waiting_ = 0;
+  std::vector<json> elements_;
 };
 
 /// Returns the UTF-16 code unit of an escape at the start of `text`, or 0.

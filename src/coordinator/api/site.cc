@@ -1,5 +1,9 @@
 #include "coordinator/api/site.h"
 
+#include <algorithm>
+#include <iterator>
+#include <vector>
+
 #include "coordinator/api/routes/routes.h"
 #include "rest/inference/routes.h"
 #include "rest/router.h"
@@ -23,6 +27,7 @@ class Site final : public http::Handler {
                  TableModels(parts.coordinator, parts.predictor, backend_.uploads),
                  EventFeed(parts.coordinator)},
         requests_(options.clients_max, kConnectionAlpha) {
+    std::ranges::transform(all_routes(), std::back_inserter(rights_), right_of);
     parts.coordinator.add_work_listener(backend_.timeline);
     parts.coordinator.add_work_listener(backend_.metrics);
     parts.predictor.set_listener(backend_.metrics);
@@ -40,7 +45,8 @@ class Site final : public http::Handler {
     const std::string_view remedy = request.path.starts_with("/api/v1/files/")
                                         ? "write each slash of a file's name as %2F"
                                         : rest::kSeeDocs;
-    const Route& route = all_routes()[router_.find(request, call.path_values, remedy)];
+    const std::size_t index = router_.find(request, call.path_values, remedy);
+    const Route& route = all_routes()[index];
     try {
       call.principal = backend_.gate.identify(request);
       call.user = call.principal.user;
@@ -53,7 +59,7 @@ class Site final : public http::Handler {
         call.user = call.principal.user;
         call.subject.clear();
       }
-      backend_.gate.check_right(call.principal, right_of(route));
+      backend_.gate.check_right(call.principal, rights_[index]);
       call.route = &route;
       exchange.set_caller(call.caller());
       http::Response response = route.run(call);
@@ -125,6 +131,7 @@ class Site final : public http::Handler {
   }
 
   const rest::Router router_{rest::Operations(all_routes().begin(), all_routes().end())};
+  std::vector<Right> rights_;  // Of each route.
   Backend backend_;
   ByteBudget requests_;  // One unit per request in flight.
 };

@@ -150,9 +150,9 @@ std::optional<AliasMove> ModelRegistry::add(ModelVersion& version) {
 }
 
 const ModelRegistry::Model& ModelRegistry::at(const std::string& name) const {
-  check_model_name(name);
   const Model* const found = find(name);
   if (found == nullptr) {
+    check_model_name(name);
     throw not_found(
         fmt::format("no such model {}{}",
                     quoted_name(name),

@@ -150,9 +150,11 @@ std::string PredictionWriter::escaped(const std::string& text) const {
 
 void PredictionWriter::start() {
   if (is(OutputFormat::kJson)) {
-    buffer_ = fmt::format("{{\n  \"model\": {},\n  \"version\": {},\n  \"predictions\": [",
-                          names_.model_in_json,
-                          names_.version);
+    constexpr std::size_t kUsualResponseBytes = 256;  // Most online requests have one row.
+    buffer_.reserve(kUsualResponseBytes);
+    buffer_.append("{\n  \"model\": ").append(names_.model_in_json);
+    buffer_.append(",\n  \"version\": ").append(std::to_string(names_.version));
+    buffer_.append(",\n  \"predictions\": [");
   } else if (is(OutputFormat::kNpy)) {
     buffer_ = formats::npy_header("<f4", {options_.rows, names_.layout.outputs()});
   } else {

@@ -29,10 +29,13 @@ std::string_view Request::cookie(std::string_view name) const {
 
 std::string Request::media_type() const {
   const std::string_view type = header("content-type");
-  return lower_case(type.substr(0, type.find_first_of("; ")));
+  return lower_case(type.substr(0, std::min(type.find(';'), type.find(' '))));
 }
 
 Fields Request::parameters() const {
+  if (query.empty()) {
+    return {};
+  }
   std::string spaced = query;
   std::replace(spaced.begin(), spaced.end(), '+', ' ');
   Fields all;
