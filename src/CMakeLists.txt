@@ -10,7 +10,7 @@ gradmill_precompile(gradmill_headers_WARM FLAGS ${GRADMILL_WARM_FLAGS} LINK fmt:
 gradmill_library(base LINK fmt::fmt nlohmann_json::nlohmann_json Threads::Threads HOT all)
 gradmill_library(ml USES base HOT training fits trees boosting WARM learners)
 gradmill_library(model USES ml HOT rows WARM files jobs schema)
-gradmill_library(engine USES model WARM training prediction partitions COLD exchange)
+gradmill_library(engine USES model HOT prediction WARM training partitions COLD exchange)
 gradmill_library(blob USES base COLD stores)
 
 # Only the libraries from here on may depend on Thrift, and so use this header.

@@ -11,10 +11,12 @@ gradmill_sources(gradmill_coordinator_service
           service/job_service.cc service/journal.cc service/membership.cc service/model_building.cc
           service/durable_registry.cc service/model_report.cc service/model_service.cc service/node_report.cc
           service/node_session.cc service/node_sessions.cc service/note_log.cc service/recent_calls.cc
-          service/shared_scheduler.cc service/statistics/duration_sketch.cc service/statistics/job_recorders.cc
-          service/statistics/model_recorders.cc service/statistics/query_recorder.cc
-          service/statistics/rate_window.cc service/statistics/task_timer.cc service/statistics_report.cc
-          service/status_report.cc service/submissions.cc service/task_run.cc service/upload_tracker.cc)
+          service/shared_scheduler.cc service/statistics/job_recorders.cc service/statistics/task_timer.cc
+          service/statistics_report.cc service/status_report.cc service/submissions.cc service/task_run.cc
+          service/upload_tracker.cc)
+gradmill_sources(gradmill_coordinator_serving
+  SOURCES service/statistics/duration_sketch.cc service/statistics/model_recorders.cc
+          service/statistics/query_recorder.cc service/statistics/rate_window.cc)
 gradmill_sources(gradmill_coordinator_store
   SOURCES access/access_list.cc access/accounts.cc access/audit_log.cc access/enrollments.cc access/login_limit.cc
           access/password.cc access/signing_key.cc
