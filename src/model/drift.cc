@@ -15,8 +15,6 @@
 namespace gradmill::model {
 namespace {
 
-constexpr std::size_t kShiftedRowsMin = 10;
-
 /// A column of table::CellRows, with the members of table::Column that the drift checks use.
 struct RecordColumn {
   const std::string& name;
@@ -65,6 +63,7 @@ std::optional<Diagnostic> unseen_values_warning(const auto& column,
 /// Returns a warning if at least 90% of the values are far outside the training range.
 std::optional<Diagnostic> range_shift_warning(const auto& column,
                                               const table::EncodedColumn& known) {
+  constexpr std::size_t kMinRows = 10;
   const auto* const input = std::get_if<table::NumericInput>(&known.input);
   if (input == nullptr || input->edges.empty() || !input->date_format.empty()) {
     return std::nullopt;
@@ -77,7 +76,7 @@ std::optional<Diagnostic> range_shift_warning(const auto& column,
   };
   const auto first = std::find_if(column.cells.begin(), column.cells.end(), is_beyond);
   const auto count = static_cast<std::size_t>(std::count_if(first, column.cells.end(), is_beyond));
-  if (count < kShiftedRowsMin || 10 * count < 9 * column.cells.size()) {
+  if (count < kMinRows || 10 * count < 9 * column.cells.size()) {
     return std::nullopt;
   }
   return Diagnostic{
@@ -252,17 +251,6 @@ std::optional<Diagnostic> most_specific_warning(const auto& column,
   return warning ? warning : unseen_values_warning(column, known);
 }
 
-/// Returns whether `cells` are a few numbers of a column without dates or a unit. None of the
-/// checks above can warn about them, and most online requests have nothing else.
-bool are_few_plain_numbers(std::span<const table::Cell> cells,
-                           const table::EncodedColumn& known,
-                           const table::Header& header) {
-  const auto* const number = std::get_if<table::NumericInput>(&known.input);
-  return cells.size() < kShiftedRowsMin && number != nullptr && number->date_format.empty() &&
-         std::ranges::all_of(cells, [](table::Cell cell) { return cell.is_number(); }) &&
-         !header.units.contains(known.name);
-}
-
 }  // namespace
 
 double tolerated_unseen_share(const table::EncodedColumn& known) {
@@ -336,9 +324,6 @@ Diagnostics Signature::drift_warnings(const table::CellRows& rows,
       if (skipped.empty() || !std::ranges::binary_search(skipped, row)) {
         cells.push_back(rows.cells[row * columns.size() + k]);
       }
-    }
-    if (are_few_plain_numbers(cells, columns[k], encoder.header())) {
-      continue;
     }
     const RecordColumn column = {columns[k].name, cells, rows.texts};
     if (auto warning = most_specific_warning(column, columns[k], encoder.header(), {})) {
