@@ -81,6 +81,21 @@ TEST_F(InputMonitoring, CountsValuesBesideTheTrainingShares) {
   EXPECT_EQ(all.classes.at(1).predicted.training_share, 0.2);
 }
 
+TEST_F(InputMonitoring, CountsTheClassesOfABatchExceptRowsWithErrors) {
+  for (const PredictionLayout layout :
+       {PredictionLayout{}, {.probabilities = 2}, {.probabilities = 2, .has_warnings = true}}) {
+    Predictions batch = {std::string("\1\0\0\0\0\0\1\0", 8),
+                         std::string(4 * layout.value_bytes(), '\0')};
+    mark_incomplete(batch, layout, 2);
+    monitor_.emplace(signature_);
+    monitor_->add({}, batch.view(layout));
+    const InputStatistics all = monitor_->statistics();
+    EXPECT_EQ(all.rows, 3U);
+    EXPECT_EQ(all.classes.at(0).predicted.count, 1U);
+    EXPECT_EQ(all.classes.at(1).predicted.count, 2U);
+  }
+}
+
 TEST_F(InputMonitoring, WarnsOnlyWhileTheUnitIsWrong) {
   for (int n = 0; n < 500; ++n) {
     ASSERT_EQ(warnings_after(1), Strings()) << n;

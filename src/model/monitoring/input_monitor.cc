@@ -1,6 +1,7 @@
 #include "model/monitoring/input_monitor.h"
 
 #include <algorithm>
+#include <cmath>
 #include <cstring>
 
 #include <fmt/core.h>
@@ -167,27 +168,41 @@ void InputMonitor::add(const InputCounts& inputs, const PredictionsView& predict
     }
     add_counts(counters_.pending, inputs);
   }
-  for (std::size_t row = 0, rows = predictions.rows(); row < rows; ++row) {
-    if (!predictions.error_at(row)) {
-      count_prediction(predictions.part(row, 1));
-    }
+  if (predictions.classes.empty() || classes_.empty()) {
+    count_targets(predictions);
+  } else {
+    count_classes(predictions);
   }
 }
 
-void InputMonitor::count_prediction(const PredictionsView& row) {
-  ++counters_.predictions;
-  if (classes_.empty()) {
-    return;
+void InputMonitor::count_classes(const PredictionsView& predictions) {
+  // Reads the arrays directly, because the view's accessors are too slow for large requests.
+  const std::size_t stride = predictions.layout.value_bytes();
+  const std::size_t last = classes_.size() - 1;
+  std::uint64_t counted = 0;
+  for (std::size_t row = 0, rows = predictions.rows(); row < rows; ++row) {
+    float probability = 0;
+    std::uint16_t index = 0;
+    std::memcpy(&probability, &predictions.values[row * stride], sizeof probability);
+    std::memcpy(&index, &predictions.classes[row * sizeof index], sizeof index);
+    if (!std::isnan(probability)) {  // NaN marks an error.
+      ++counted;
+      ++counters_.classes[std::min<std::size_t>(index, last)];
+    }
   }
-  const auto count = [&](std::size_t n) { ++counters_.classes[std::min(n, classes_.size() - 1)]; };
-  if (!row.classes.empty()) {
-    std::uint16_t index = 0;  // PredictionsView::at() would copy all probabilities.
-    std::memcpy(&index, row.classes.data(), sizeof index);
-    count(index);
-  } else if (const std::optional<RowPrediction> labels = row.at(0)) {
-    for (std::size_t n = 0; n < row.layout.target_count; ++n) {
+  counters_.predictions += counted;
+}
+
+void InputMonitor::count_targets(const PredictionsView& predictions) {
+  for (std::size_t row = 0, rows = predictions.rows(); row < rows; ++row) {
+    if (predictions.error_at(row)) {
+      continue;
+    }
+    ++counters_.predictions;
+    const auto labels = classes_.empty() ? std::nullopt : predictions.at(row);
+    for (std::size_t n = 0; labels && n < predictions.layout.target_count; ++n) {
       if (labels->values[n] > 0.5) {
-        count(n);
+        ++counters_.classes[std::min(n, classes_.size() - 1)];
       }
     }
   }

@@ -47,7 +47,10 @@ class InputMonitor {
     void merge_pending();
   };
 
-  void count_prediction(const PredictionsView& row);
+  /// Counts the rows of a classifier, and the class of each.
+  void count_classes(const PredictionsView& predictions);
+  /// Counts the rows of any other model, and the labels that a multi-label model predicts.
+  void count_targets(const PredictionsView& predictions);
 
   std::uint64_t training_rows_;
   std::vector<Column> columns_;
