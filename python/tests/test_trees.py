@@ -68,6 +68,23 @@ def test_the_default_gains_from_trees(machine):
 def test_some_options_leave_only_networks(machine, options):
     machine.client(*write_table(machine, "active", rows=100), *options.split(), at="")
     assert b"nodes.value" not in (machine.directory / "m.safetensors").read_bytes()
+
+
+def test_the_client_loads_xgboost_only_to_grow_trees(machine):
+    train = write_table(machine, "active")
+    machine.client(*train, "--learners", "trees", at="")
+    libraries = subprocess.check_output(["ldd", machine.programs / "compute_node"], text=True)
+    name = next(word for word in libraries.split() if word.startswith("libxgboost"))
+    (machine.directory / name).touch()  # Hides the library behind a file that cannot be loaded.
+
+    def without_xgboost(*arguments):
+        return machine.run("gradmill", *arguments, LD_LIBRARY_PATH=str(machine.directory))
+
+    assert without_xgboost("predict", "m.safetensors", "t.csv").returncode == 0
+    assert without_xgboost(*train, "--preset", "fast").returncode == 0
+    failed = without_xgboost(*train)
+    assert failed.returncode == 1
+    assert f"cannot load {name}" in failed.stderr
     assert "trees" not in learners_of(machine)
 
 

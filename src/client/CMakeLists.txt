@@ -30,6 +30,16 @@ gradmill_sources(gradmill_client_support
           request/program_name.cc request/row_options.cc request/table_options.cc
           report/evaluation_tables.cc request/submit_request.cc request/train_request.cc request/training_options.cc)
 gradmill_program(client gradmill_cli)
+
+execute_process(COMMAND "${CMAKE_COMMAND}" -E env LC_ALL=C "${CMAKE_OBJDUMP}" -p "${GRADMILL_XGBOOST}"
+                OUTPUT_VARIABLE xgboost_headers COMMAND_ERROR_IS_FATAL ANY)
+if(xgboost_headers MATCHES "SONAME +([^\n]+)")  # A static library is linked as usual.
+  target_sources(client PRIVATE delay_load_xgboost.cc)
+  target_compile_definitions(client PRIVATE GRADMILL_XGBOOST_SONAME="${CMAKE_MATCH_1}")
+  target_link_options(client PRIVATE LINKER:--as-needed)
+  target_link_libraries(client PRIVATE ${CMAKE_DL_LIBS})
+endif()
+
 # `gradmill` is the user-facing name of the client.
 add_custom_command(TARGET client POST_BUILD VERBATIM
   COMMAND "${CMAKE_COMMAND}" -E create_symlink client "${PROJECT_BINARY_DIR}/bin/gradmill")

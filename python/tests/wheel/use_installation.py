@@ -36,6 +36,10 @@ assert gradmill.MLPClassifier(max_iter=1000, random_state=0).fit(X, y).score(X, 
 local = gradmill.AutoClassifier(preset="fast", random_state=0).fit(X, y)
 local.save("iris.onnx")
 
+# The client must find the wheel's copy of XGBoost.
+np.savetxt("iris.csv", np.column_stack([X, y]), "%g", ",", header="a,b,c,d,species", comments="")
+output_of("gradmill", "train", "iris.csv", "--label", "species", "--learners", "trees")
+
 os.environ["XDG_CONFIG_HOME"] = os.path.abspath("config")  # Hides the cluster from other tests.
 up = "gradmill up --port 0 --http 0 --nodes 1 --no-open --state-dir state --format json"
 cluster = subprocess.Popen(up.split(), stdout=subprocess.PIPE, text=True)

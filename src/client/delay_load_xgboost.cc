@@ -1,0 +1,100 @@
+// Loads XGBoost on its first call, because relocating it takes a third of the client's start-up
+// time, and most commands grow no trees.
+//
+// These stubs define every function that ml/trees/tree_grower.cc uses, so the linker drops the
+// library. Only the client's executable has them: servers need XGBoost's version when they start.
+#include <dlfcn.h>
+
+#include <xgboost/c_api.h>
+#include <xgboost/version_config.h>
+
+namespace {
+
+/// Returns XGBoost's function of this name, or null if the library cannot be loaded. Thread-safe.
+void* load_function(const char* name) {
+  // A wheel renames the library, so scripts/package makes it a direct dependency again.
+  if (void* const linked = ::dlsym(RTLD_NEXT, name)) {
+    return linked;
+  }
+  void* const library = ::dlopen(GRADMILL_XGBOOST_SONAME, RTLD_NOW | RTLD_LOCAL);
+  return library == nullptr ? nullptr : ::dlsym(library, name);
+}
+
+/// Returns the function that `stub` stands for, or null.
+template <auto stub>
+decltype(stub) original(const char* name) {
+  static void* const function = load_function(name);
+  return reinterpret_cast<decltype(stub)>(function);
+}
+
+/// Calls the function that `stub` stands for, and returns its status, which is -1 on failure.
+template <auto stub>
+int call_original(const char* name, auto... arguments) {
+  const auto function = original<stub>(name);
+  return function == nullptr ? -1 : function(arguments...);
+}
+
+}  // namespace
+
+const char* XGBGetLastError() {
+  const auto function = original<XGBGetLastError>(__func__);
+  return function == nullptr ? "cannot load " GRADMILL_XGBOOST_SONAME "; install that library"
+                             : function();
+}
+
+void XGBoostVersion(int* major, int* minor, int* patch) {
+  if (const auto function = original<XGBoostVersion>(__func__)) {
+    function(major, minor, patch);
+  }
+}
+
+int XGDMatrixCreateFromMat_omp(const float* data,
+                               bst_ulong nrow,
+                               bst_ulong ncol,
+                               float missing,
+                               DMatrixHandle* out,
+                               int nthread) {
+  return call_original<XGDMatrixCreateFromMat_omp>(
+      __func__, data, nrow, ncol, missing, out, nthread);
+}
+
+int XGDMatrixFree(DMatrixHandle handle) { return call_original<XGDMatrixFree>(__func__, handle); }
+
+int XGBoosterCreate(const DMatrixHandle dmats[], bst_ulong len, BoosterHandle* out) {
+  return call_original<XGBoosterCreate>(__func__, dmats, len, out);
+}
+
+int XGBoosterFree(BoosterHandle handle) { return call_original<XGBoosterFree>(__func__, handle); }
+
+int XGBoosterSetParam(BoosterHandle handle, const char* name, const char* value) {
+  return call_original<XGBoosterSetParam>(__func__, handle, name, value);
+}
+
+#if XGBOOST_VER_MAJOR * 100 + XGBOOST_VER_MINOR >= 201
+int XGBoosterTrainOneIter(
+    BoosterHandle handle, DMatrixHandle dtrain, int iter, const char* grad, const char* hess) {
+  return call_original<XGBoosterTrainOneIter>(__func__, handle, dtrain, iter, grad, hess);
+}
+#else
+int XGBoosterBoostOneIter(
+    BoosterHandle handle, DMatrixHandle dtrain, float* grad, float* hess, bst_ulong len) {
+  return call_original<XGBoosterBoostOneIter>(__func__, handle, dtrain, grad, hess, len);
+}
+#endif
+
+int XGBoosterPredictFromDMatrix(BoosterHandle handle,
+                                DMatrixHandle dmat,
+                                const char* config,
+                                const bst_ulong** out_shape,
+                                bst_ulong* out_dim,
+                                const float** out_result) {
+  return call_original<XGBoosterPredictFromDMatrix>(
+      __func__, handle, dmat, config, out_shape, out_dim, out_result);
+}
+
+int XGBoosterSaveModelToBuffer(BoosterHandle handle,
+                               const char* config,
+                               bst_ulong* out_len,
+                               const char** out_dptr) {
+  return call_original<XGBoosterSaveModelToBuffer>(__func__, handle, config, out_len, out_dptr);
+}
