@@ -96,6 +96,9 @@ string(TIMESTAMP GRADMILL_DATE "%Y-%m-%d" UTC)
 # gradmill_program(NAME LIBRARY): an executable from main.cc, with a man page generated from --help.
 function(gradmill_program name library)
   add_executable(${name} main.cc)
+  # Most of a program's start-up is the dynamic loader's search for symbols, library by library in link order. Those
+  # with the most symbols therefore come first.
+  target_link_libraries(${name} PRIVATE OpenSSL::Crypto protobuf::libprotobuf stdc++)
   gradmill_link(${name} ${library} gradmill_warnings)
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}/bin")
   if(NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
