@@ -33,22 +33,25 @@ constexpr bool is_error_mark(std::uint32_t bits) {
 }
 
 template <class T>
+T load_element(const char* bytes, std::size_t index) {
+  T element{};
+  std::memcpy(&element, bytes + index * sizeof element, sizeof element);
+  return element;
+}
+
+template <class T>
 T element_at(std::string_view bytes, std::size_t index) {
   if (index >= bytes.size() / sizeof(T)) {
     throw std::out_of_range("prediction index out of range");
   }
-  T element{};
-  std::memcpy(&element, bytes.data() + index * sizeof element, sizeof element);
-  return element;
+  return load_element<T>(bytes.data(), index);
 }
 
 /// Returns whether all floats are finite, in a loop that can be vectorised.
 bool is_finite(const char* floats, std::size_t count) {
   std::uint32_t bad = 0;
   for (std::size_t k = 0; k < count; ++k) {
-    std::uint32_t bits = 0;
-    std::memcpy(&bits, floats + k * sizeof bits, sizeof bits);
-    bad |= (bits & kInfinityBits) == kInfinityBits ? 1U : 0U;
+    bad |= (load_element<std::uint32_t>(floats, k) & kInfinityBits) == kInfinityBits ? 1U : 0U;
   }
   return bad == 0;
 }
@@ -212,29 +215,25 @@ Predictions copy_of(const PredictionsView& predictions) {
 
 namespace {
 
-void check_classes(const PredictionsView& predictions, std::uint32_t rows, std::size_t classes) {
-  const std::size_t stride = predictions.layout.value_bytes() / sizeof(float);
-  std::uint32_t largest = 0;
-  std::uint32_t invalid = 0;
+/// Runs on every response, so it reads the arrays directly. Their sizes must have been checked.
+void check_classes(const PredictionsView& predictions,
+                   std::uint32_t rows,
+                   const ServedModel& model) {
+  const std::size_t classes = model.labels.size();
+  const std::size_t stride = model.layout.value_bytes();
+  const std::size_t width = std::max<std::size_t>(1, model.layout.probabilities);
   for (std::size_t row = 0; row < rows; ++row) {
-    const std::uint32_t index = element_at<std::uint16_t>(predictions.classes, row);
-    largest = index > largest ? index : largest;
-    // Non-negative floats are ordered like their bits, and all other floats have larger bits.
-    const auto bits = element_at<std::uint32_t>(predictions.values, row * stride);
-    invalid |= bits <= kOneBits || is_error_mark(bits) ? 0U : 1U;
-  }
-  const std::size_t width = predictions.layout.probabilities;
-  for (std::size_t first = 0; width > 0 && first < rows * stride; first += stride) {
-    const bool has_error = is_error_mark(element_at<std::uint32_t>(predictions.values, first));
-    for (std::size_t n = first; !has_error && n < first + width; ++n) {
-      invalid |= element_at<std::uint32_t>(predictions.values, n) <= kOneBits ? 0U : 1U;
+    if (load_element<std::uint16_t>(predictions.classes.data(), row) >= classes) {
+      throw invalid_input("a predicted class is out of range");
     }
-  }
-  if (largest >= classes) {
-    throw invalid_input("a predicted class is out of range");
-  }
-  if (invalid != 0) {
-    throw invalid_input("a probability is not between 0 and 1");
+    const char* const own = predictions.values.data() + row * stride;
+    for (std::size_t k = 0; k < width; ++k) {
+      // Non-negative floats are ordered like their bits, and all other floats have larger bits.
+      if (load_element<std::uint32_t>(own, k) > kOneBits &&
+          !is_error_mark(load_element<std::uint32_t>(own, 0))) {
+        throw invalid_input("a probability is not between 0 and 1");
+      }
+    }
   }
 }
 
@@ -273,7 +272,7 @@ void check_predictions(const PredictionsView& predictions,
     throw invalid_input("the number of predictions does not match the number of rows");
   }
   if (layout.class_bytes() > 0) {
-    check_classes(predictions, rows, model.labels.size());
+    check_classes(predictions, rows, model);
     return;
   }
   for (std::size_t row = 0; row < rows; ++row) {
