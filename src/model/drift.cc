@@ -65,7 +65,8 @@ std::optional<Diagnostic> range_shift_warning(const auto& column,
                                               const table::EncodedColumn& known) {
   constexpr std::size_t kMinRows = 10;
   const auto* const input = std::get_if<table::NumericInput>(&known.input);
-  if (input == nullptr || input->edges.empty() || !input->date_format.empty()) {
+  if (column.cells.size() < kMinRows || input == nullptr || input->edges.empty() ||
+      !input->date_format.empty()) {
     return std::nullopt;
   }
   const double least = input->edges.front();
@@ -94,7 +95,7 @@ std::optional<Diagnostic> range_shift_warning(const auto& column,
 }
 
 /// Returns a warning if a feature column matched by position seems to hold class labels.
-std::optional<Diagnostic> misplaced_label_warning(const auto& column,
+std::optional<Diagnostic> misplaced_label_warning(const table::Column& column,
                                                   const table::EncodedColumn& known,
                                                   const std::set<double>& labels) {
   constexpr std::size_t kMinRows = 20;
@@ -243,12 +244,14 @@ std::optional<Diagnostic> notation_warning(const auto& column,
 
 std::optional<Diagnostic> most_specific_warning(const auto& column,
                                                 const table::EncodedColumn& known,
-                                                const table::Header& header,
-                                                const std::set<double>& labels) {
-  auto warning = misplaced_label_warning(column, known, labels);
-  warning = warning ? warning : notation_warning(column, known, header);
-  warning = warning ? warning : range_shift_warning(column, known);
-  return warning ? warning : unseen_values_warning(column, known);
+                                                const table::Header& header) {
+  if (auto warning = notation_warning(column, known, header)) {
+    return warning;
+  }
+  if (auto warning = range_shift_warning(column, known)) {
+    return warning;
+  }
+  return unseen_values_warning(column, known);
 }
 
 }  // namespace
@@ -285,7 +288,10 @@ std::optional<Diagnostic> column_drift_warning(const table::Column& column,
         "%",
         "but the training values had no sign and exceeded 1; 12% is 0.12, so remove the sign");
   }
-  return most_specific_warning(column, known, header, labels);
+  if (auto warning = misplaced_label_warning(column, known, labels)) {
+    return warning;
+  }
+  return most_specific_warning(column, known, header);
 }
 
 std::optional<Diagnostic> date_order_warning(const table::Column& column,
@@ -326,7 +332,7 @@ Diagnostics Signature::drift_warnings(const table::CellRows& rows,
       }
     }
     const RecordColumn column = {columns[k].name, cells, rows.texts};
-    if (auto warning = most_specific_warning(column, columns[k], encoder.header(), {})) {
+    if (auto warning = most_specific_warning(column, columns[k], encoder.header())) {
       warnings.push_back(*std::move(warning));
     }
   }
