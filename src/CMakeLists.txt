@@ -17,7 +17,7 @@ gradmill_library(blob USES base COLD stores)
 gradmill_precompile(gradmill_headers_COLD FLAGS ${GRADMILL_COLD_FLAGS} LINK fmt::fmt gradmill_wire_types
                     HEADERS ${headers} <wire/CoordinatorService.h> <wire/client_types.h> <wire/web_types.h>)
 
-gradmill_library(common USES model LINK gradmill_wire_types WARM wire COLD program)
+gradmill_library(common USES model LINK gradmill_wire_types HOT wire COLD program)
 gradmill_library(http USES common HOT server)
 gradmill_library(rest USES engine http HOT routes COLD documents)
 gradmill_library(model_server USES rest COLD all)

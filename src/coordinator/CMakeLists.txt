@@ -15,7 +15,7 @@ gradmill_sources(gradmill_coordinator_service
           service/statistics_report.cc service/status_report.cc service/submissions.cc service/task_run.cc
           service/upload_tracker.cc)
 gradmill_sources(gradmill_coordinator_serving
-  SOURCES service/statistics/duration_sketch.cc service/statistics/model_recorders.cc
+  SOURCES adapter/thrift_node_link.cc service/statistics/duration_sketch.cc service/statistics/model_recorders.cc
           service/statistics/query_recorder.cc service/statistics/rate_window.cc)
 gradmill_sources(gradmill_coordinator_store
   SOURCES access/access_list.cc access/accounts.cc access/audit_log.cc access/enrollments.cc access/login_limit.cc
@@ -26,7 +26,7 @@ gradmill_sources(gradmill_coordinator_program
           adapter/coordinator_handler.cc adapter/enrollment_handler.cc adapter/file_handler.cc
           adapter/blob_handler.cc adapter/client_session.cc adapter/cluster_handler.cc adapter/job_handler.cc
           adapter/model_handler.cc adapter/user_handler.cc
-          adapter/thrift_node_link.cc autoscale/autoscaler.cc autoscale/kubernetes.cc autoscale/scaling_policy.cc
+          autoscale/autoscaler.cc autoscale/kubernetes.cc autoscale/scaling_policy.cc
           autoscale/slurm.cc command_line/auto_tls_options.cc command_line/autoscale_options.cc
           command_line/backup_command.cc command_line/command_line.cc command_line/store_location.cc
           election/leader_election.cc election/restart.cc election/standby_handler.cc

@@ -1,7 +1,8 @@
 gradmill_sources(gradmill_model_rows
-  SOURCES bad_rows.cc drift.cc scoring.cc formats/shard_blob.cc monitoring/input_counts.cc monitoring/input_monitor.cc)
+  SOURCES bad_rows.cc drift.cc ensemble_model.cc scoring.cc tabular_model.cc formats/shard_blob.cc
+          monitoring/input_counts.cc monitoring/input_monitor.cc)
 gradmill_sources(gradmill_model_files
-  SOURCES ensemble_model.cc model.cc signature.cc tabular_model.cc text_rows.cc explanation/importance.cc
+  SOURCES model.cc signature.cc text_rows.cc explanation/importance.cc
           explanation/row_mixer.cc explanation/shapley.cc formats/backbone_file.cc formats/item_shard.cc
           formats/model_file.cc formats/model_upgrade.cc formats/npz_file.cc formats/stored_model.cc
           pretrained/backbone_runner.cc pretrained/pretrained_model.cc pretrained/runtime.cc
