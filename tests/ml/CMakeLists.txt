@@ -31,14 +31,15 @@ target_compile_options(ml_test PRIVATE -march=native)
 target_compile_options(ml_test PRIVATE $<$<CONFIG:Debug>:-O0>)
 
 # GRADMILL_KERNEL is read once per process, so each instruction set needs a separate test. If the
-# CPU lacks the requested instruction set, the test uses the best supported set.
+# CPU lacks the requested instruction set, choose_kernel() rejects it and the first test is skipped.
+# The checksums then use the best supported set.
 foreach(set baseline avx2 avx512)
   if(TARGET gradmill_kernels_${set})
     set(test "${configuration}.KernelChoice.${set}")
     add_test(NAME "${test}" COMMAND ml_test "--gtest_filter=Kernels.*:GoldenLosses.*:EigenKernelTest*")
     add_test(NAME "${test}.checksums" COMMAND ml_fit_test "--gtest_filter=*.TrainToAKnownChecksum*")
     set_tests_properties("${test}" "${test}.checksums" PROPERTIES LABELS unit TIMEOUT 60
-      ENVIRONMENT "GRADMILL_KERNEL=${set}")
+      ENVIRONMENT "GRADMILL_KERNEL=${set}" SKIP_REGULAR_EXPRESSION "this machine cannot run '${set}'")
   endif()
 endforeach()
 
