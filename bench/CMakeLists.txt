@@ -28,9 +28,12 @@ if(TARGET gradmill_system)
   gradmill_benchmark(cluster_bench training/cluster_bench.cc training/byte_relay.cc)
   target_link_libraries(cluster_bench PRIVATE gradmill_system)
 
-  gradmill_benchmark(predict_bench serving/predict_bench.cc serving/load_generator.cc)
+  gradmill_benchmark(predict_bench serving/predict_bench.cc serving/load_generator.cc serving/requests.cc)
   gradmill_link(predict_bench gradmill_common gradmill_system)
   target_compile_definitions(predict_bench PRIVATE GRADMILL_NGINX="${PROJECT_SOURCE_DIR}/build/nginx/nginx")
+
+  gradmill_benchmark(paired_load serving/paired_load.cc serving/load_generator.cc serving/requests.cc)
+  gradmill_link(paired_load gradmill_common gradmill_system)
 
   add_test(NAME cluster_bench_smoke COMMAND cluster_bench task_overhead_us)
   add_test(NAME predict_bench_smoke COMMAND predict_bench predict_p50_us_at_2000)

@@ -14,25 +14,19 @@
 #include <utility>
 #include <vector>
 
-#include <thrift/protocol/TBinaryProtocol.h>
-#include <thrift/transport/TBufferTransports.h>
 #include <wire/CoordinatorService.h>
-#include <wire/common_constants.h>
 
 #include "base/durable_file.h"
 #include "base/program/process.h"
 #include "load_generator.h"
-#include "ml/letters.h"
 #include "net/rpc/connection.h"
 #include "net/rpc/server.h"
+#include "requests.h"
 #include "system/cluster.h"
 
 namespace gradmill::bench {
 namespace {
 
-using apache::thrift::protocol::TBinaryProtocol;
-using apache::thrift::transport::TFramedTransport;
-using apache::thrift::transport::TMemoryBuffer;
 using system_test::Cluster;
 using system_test::Process;
 
@@ -43,59 +37,6 @@ constexpr std::size_t kOpenConnections = 16;
 constexpr std::size_t kConnections = 64;
 constexpr std::size_t kBatchConnections = 4;
 constexpr std::size_t kBatchRows = 4096;
-constexpr std::size_t kFeatures = 16;
-constexpr const char* kRow = "2,8,3,5,1,8,13,0,6,6,10,8,0,8,0,8";
-
-/// Returns the frame of the RPC that `send` makes.
-template <class Send>
-std::string frame_of(const Send& send) {
-  const auto memory = std::make_shared<TMemoryBuffer>();
-  wire::CoordinatorServiceClient client(
-      std::make_shared<TBinaryProtocol>(std::make_shared<TFramedTransport>(memory)));
-  send(client);
-  return memory->getBufferAsString();
-}
-
-std::string hello_frame() {
-  wire::HelloRequest request;
-  request.protocol_version = wire::g_common_constants.PROTOCOL_VERSION;
-  request.role = wire::Role::CLIENT;
-  return frame_of([&](auto& client) { client.send_hello(request); });
-}
-
-/// Returns a request that cycles through the letters' validation rows.
-Call prediction(std::size_t rows) {
-  const std::string path = std::string(GRADMILL_LETTERS) + "/validate_letters.txt";
-  const ml::Shard shard = ml::read_letters(path);
-  const auto& bytes = std::get<std::vector<std::uint8_t>>(shard.values);
-  wire::PredictRequest request;
-  request.model = "letters";
-  request.rows.elements = wire::ElementType::BYTE;
-  request.rows.rows = static_cast<std::int32_t>(rows);
-  request.rows.features = kFeatures;
-  for (std::size_t k = 0; k < rows * kFeatures; ++k) {
-    request.rows.values.push_back(static_cast<char>(bytes[k % bytes.size()]));
-  }
-  return {hello_frame(), frame_of([&](auto& client) { client.send_predict(request); })};
-}
-
-Call post(const std::string& path, const std::string& json) {
-  return {"",
-          "POST " + path +
-              " HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: " +
-              std::to_string(json.size()) + "\r\n\r\n" + json};
-}
-
-Call http_prediction() {
-  return post("/api/v1/predictions", std::string(R"({"model":"letters","rows":[[)") + kRow + "]]}");
-}
-
-Call open_inference() {
-  return post(
-      "/v2/models/letters/infer",
-      std::string(R"({"inputs":[{"name":"features","datatype":"FP32","shape":[1,16],"data":[)") +
-          kRow + "]}]}");
-}
 
 Cluster::Options with_page(std::uint16_t port) {
   Cluster::Options options;
@@ -115,7 +56,7 @@ struct Serving {
       throw std::runtime_error("the client failed: " + trained.err);
     }
     const auto is_ready = [&] {
-      return cluster.client({"predict", "letters", "--row", kRow}).code == 0;
+      return cluster.client({"predict", "letters", "--row", kLettersRow}).code == 0;
     };
     if (!system_test::eventually(is_ready)) {
       throw std::runtime_error("no node predicts");
@@ -123,7 +64,8 @@ struct Serving {
   }
   [[nodiscard]] std::unique_ptr<LoadGenerator> load(std::size_t connections,
                                                     std::size_t rows) const {
-    auto generator = std::make_unique<LoadGenerator>(cluster.port(), connections, prediction(rows));
+    auto generator =
+        std::make_unique<LoadGenerator>(cluster.port(), connections, thrift_prediction(rows));
     static_cast<void>(generator->as_fast_as_possible(kWarmUp));
     return generator;
   }
@@ -220,7 +162,7 @@ void by_http(const Print& print) {
   };
   std::map<std::string, std::vector<double>> all;
   for (std::size_t turn = 0; turn < kTurns; ++turn) {
-    const auto native = measure(serving.cluster.port(), prediction(1));
+    const auto native = measure(serving.cluster.port(), thrift_prediction(1));
     for (const auto& [name, call] : std::map<std::string, Call>{
              {"http", http_prediction()}, {"open_inference", open_inference()}}) {
       const auto [median, rate] = measure(serving.page.number(), call);

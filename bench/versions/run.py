@@ -10,7 +10,7 @@ import statistics
 import sys
 import tempfile
 from pathlib import Path
-from typing import Callable
+from typing import Callable, Sequence
 
 import pandas as pd
 from account import Account
@@ -19,11 +19,14 @@ from memory import anonymous_mb
 from servers import exit_on_signals
 from servers.process import run
 
-from bench.cluster.scheduler import LETTERS, both_versions, http_load, prepare_serving, rounds
+from bench.cluster.scheduler import LETTERS, both_versions, prepare_serving, rounds
 from bench.common.measurement import interleaved, scaled, timed
 from bench.scale import tables
 
 Values = dict[str, float]
+# The protocol, the rows per request, and the connections.
+ONLINE_CASES = [("http", 1, 1), ("http", 1, 64), ("http", 256, 4), ("open-inference", 1, 1),
+                ("thrift", 1, 1), ("thrift", 1, 64), ("thrift", 4096, 4)]
 MLP_FIT = """
 import time, numpy
 from gradmill import MLPClassifier
@@ -44,8 +47,20 @@ def local(cluster: Deployment, *arguments: object) -> Values:
     return {"s": seconds, "CPU s": user + system, "peak MB": kilobytes * 1024 / 1e6}
 
 
-def summary(values: list[float]) -> str:
+def request_microseconds(clusters: list[Deployment], protocol: str, rows: int, connections: int) -> list[float]:
+    """Returns the time per prediction request of two clusters, measured in alternating periods."""
+    servers = [cluster.coordinators[0] for cluster in clusters]
+    ports = [server.port if protocol == "thrift" else server.http_port for server in servers]
+    output = run([BIN.parent / "bench/paired_load", protocol, *map(str, (rows, connections, *ports))])
+    return list(map(float, output.split()))
+
+
+def summary(values: Sequence[float]) -> str:
     return f"{statistics.median(values):.4g} ({min(values):.4g} to {max(values):.4g})"
+
+
+def print_line(title: str, ours: Sequence[float], theirs: Sequence[float], ratio: float, note: str) -> None:
+    print(f"{title:48}{summary(ours):32}{summary(theirs):32}{ratio:5.2f}{note}", flush=True)
 
 
 class Comparison:
@@ -60,7 +75,7 @@ class Comparison:
             ours, theirs = ([values[name] for values in version] for version in results)
             ratio = statistics.median(ours) / statistics.median(theirs)
             note = "  worse" if ratio > 1.05 and min(ours) > max(theirs) else ""
-            print(f"{f'{title}, {name}':48}{summary(ours):32}{summary(theirs):32}{ratio:5.2f}{note}", flush=True)
+            print_line(f"{title}, {name}", ours, theirs, ratio, note)
 
     def start(self) -> None:
         def first_job(cluster: Deployment) -> Values:
@@ -108,10 +123,19 @@ class Comparison:
         self._compare("prediction job", lambda cluster: {"s": timed(cluster.client, *job)}, 5)
 
     def online(self) -> None:
-        for cluster in self.clusters:
-            prepare_serving(cluster)
-        self._compare("HTTP, 1 connection", lambda cluster: {"median us": http_load(cluster, 1)[0]}, 5)
-        self._compare("HTTP, 64 connections", lambda cluster: {"us per request": 1e6 / http_load(cluster, 64)[1]}, 5)
+        times = {case: [] for case in ONLINE_CASES}
+        for number in range(max(5, scaled(self.options, 9))):
+            order = -1 if number % 2 else 1
+            # A process's speed depends on its memory layout, so each run starts new clusters.
+            with both_versions(self.options, nodes=2) as clusters:
+                for cluster in clusters[::order]:
+                    prepare_serving(cluster)
+                for case, pairs in times.items():
+                    pairs.append(request_microseconds(clusters[::order], *case)[::order])
+        for (protocol, rows, connections), pairs in times.items():
+            lower, median, upper = statistics.quantiles(ours / theirs for ours, theirs in pairs)
+            note = f" ({lower:.2f} to {upper:.2f})" + ("  worse" if lower > 1.01 else "")
+            print_line(f"{protocol}, rows {rows}, connections {connections}, us", *zip(*pairs), median, note)
 
     def files(self) -> None:
         megabytes = scaled(self.options, 100)
