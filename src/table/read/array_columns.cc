@@ -100,10 +100,10 @@ std::size_t fortran_column(std::size_t index, const std::vector<std::uint64_t>& 
 class ArrayReader {
  public:
   ArrayReader(formats::NpyArray array, const ChunkSource& rest, const std::string& what)
-      : array_(std::move(array)),
+      : type_(element_type_of(array.dtype, what)),
+        array_(std::move(array)),
         rest_(rest),
         what_(what),
-        type_(element_type_of(array_.dtype, what)),
         bytes_expected_(formats::expected_data_bytes(array_, type_.bytes, what)),
         bytes_read_(array_.data().size()),
         bytes_consumed_(array_.header_bytes) {}
@@ -173,10 +173,10 @@ class ArrayReader {
     formats::check_data_bytes(bytes_read_, bytes_expected_, what_);
   }
 
+  ElementType type_;
   formats::NpyArray array_;  // array_.bytes is a sliding window over the file.
   const ChunkSource& rest_;
   const std::string& what_;
-  ElementType type_;
   std::uint64_t bytes_expected_;  // Data bytes implied by the shape.
   std::uint64_t bytes_read_;      // Data bytes read so far.
   std::size_t bytes_consumed_;    // Bytes of the window already consumed.
