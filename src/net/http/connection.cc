@@ -109,11 +109,7 @@ class Connection final : public Exchange {
     if (limits_.drain->triggered()) {
       return false;
     }
-    if (buffer_.size() > 0) {
-      return true;
-    }
-    socket_.await_input();
-    return receive(1024);
+    return buffer_.size() > 0 || (socket_.await_input() && receive(1024));
   }
 
   Response handle_request() try {

@@ -111,7 +111,7 @@ bool FramedTransport::readFrame() {
   }
   std::uint32_t length_on_wire = 0;
   auto* const header = reinterpret_cast<std::uint8_t*>(&length_on_wire);
-  if (!read_all(header, 1)) {
+  if (!socket_->await_input() || !read_all(header, 1)) {
     return false;
   }
   if (limits_) {

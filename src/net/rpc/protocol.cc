@@ -52,7 +52,7 @@ void send_exception(apache::thrift::protocol::TProtocol& out,
   out.getTransport()->flush();
 }
 
-Protocol::Protocol(const std::shared_ptr<apache::thrift::transport::TTransport>& transport)
+Protocol::Protocol(const std::shared_ptr<apache::thrift::transport::TBufferBase>& transport)
     : TVirtualProtocol(transport) {
   setStrict(/*strict_read=*/true, /*strict_write=*/true);
   setStringSizeLimit(kStringBytesMax);

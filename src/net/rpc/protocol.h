@@ -8,6 +8,7 @@
 #include <thrift/TApplicationException.h>
 #include <thrift/TConfiguration.h>
 #include <thrift/protocol/TBinaryProtocol.h>
+#include <thrift/transport/TBufferTransports.h>
 
 namespace gradmill::rpc {
 
@@ -18,17 +19,26 @@ namespace gradmill::rpc {
 void send_exception(apache::thrift::protocol::TProtocol& out,
                     const apache::thrift::TApplicationException& exception);
 
+/// The base of Protocol. Knowing the transport's type, Thrift copies each field to or from the
+/// buffer without a virtual call.
+class BufferProtocol
+    : public apache::thrift::protocol::TBinaryProtocolT<apache::thrift::transport::TBufferBase> {
+ protected:
+  /// TVirtualProtocol passes on the TBufferBase of Protocol's constructor as a TTransport.
+  explicit BufferProtocol(const std::shared_ptr<apache::thrift::transport::TTransport>& transport)
+      : TBinaryProtocolT(
+            std::static_pointer_cast<apache::thrift::transport::TBufferBase>(transport)) {}
+};
+
 /// A strict TBinaryProtocol with additional validation, used by both servers and clients.
 ///
 /// It rejects invalid type codes (converting them to an enum is undefined behaviour), responses
 /// with the wrong sequence number, and strings or containers larger than their frame (which Thrift
 /// would allocate before noticing). Throws TProtocolException, or TTransportException(END_OF_FILE)
 /// for a size that exceeds the frame. Not thread-safe.
-class Protocol final
-    : public apache::thrift::protocol::TVirtualProtocol<Protocol,
-                                                        apache::thrift::protocol::TBinaryProtocol> {
+class Protocol final : public apache::thrift::protocol::TVirtualProtocol<Protocol, BufferProtocol> {
  public:
-  explicit Protocol(const std::shared_ptr<apache::thrift::transport::TTransport>& transport);
+  explicit Protocol(const std::shared_ptr<apache::thrift::transport::TBufferBase>& transport);
 
   // These methods hide the base class's non-virtual ones; Thrift dispatches to them through CRTP.
   std::uint32_t readMessageBegin(std::string& name,

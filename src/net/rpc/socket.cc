@@ -121,10 +121,23 @@ void Socket::handshake() {
   }
 }
 
-void Socket::await_input() {
-  if (ahead_first_ == ahead_end_ && !stream_->has_buffered_input()) {
-    wait(POLLIN);
+bool Socket::await_input() {
+  if (ahead_first_ != ahead_end_ || stream_->has_buffered_input()) {
+    return true;
   }
+  // Spinning on a read instead of a peek saves a system call after the input has arrived.
+  StreamStep step = {.state = StreamStep::State::kNeedsInput};
+  const auto read_ahead = [&] {
+    step = stream_->read(ahead_.data(), static_cast<std::uint32_t>(ahead_.size()));
+    return step.state != StreamStep::State::kNeedsInput;
+  };
+  if (spin_ != nullptr && spin_->spin_until(read_ahead) && step.state == StreamStep::State::kDone) {
+    ahead_first_ = 0;
+    ahead_end_ = step.bytes;
+    count_received(step.bytes);
+  }
+  handle(step);
+  return step.state != StreamStep::State::kEnded;
 }
 
 std::uint32_t Socket::read(std::uint8_t* buffer, std::uint32_t bytes) {
@@ -146,11 +159,7 @@ std::uint32_t Socket::receive(std::uint8_t* buffer, std::uint32_t bytes) {
   while (bytes > 0) {
     const StreamStep step = stream_->read(buffer, bytes);
     if (step.state == StreamStep::State::kDone) {
-      last_active_ = Clock::now();
-      bytes_read_ += step.bytes;
-      if (traffic_ != nullptr) {
-        traffic_->received.fetch_add(step.bytes, std::memory_order_relaxed);
-      }
+      count_received(step.bytes);
       return step.bytes;
     }
     handle(step);
@@ -159,6 +168,14 @@ std::uint32_t Socket::receive(std::uint8_t* buffer, std::uint32_t bytes) {
     }
   }
   return 0;
+}
+
+void Socket::count_received(std::uint32_t bytes) noexcept {
+  last_active_ = Clock::now();
+  bytes_read_ += bytes;
+  if (traffic_ != nullptr) {
+    traffic_->received.fetch_add(bytes, std::memory_order_relaxed);
+  }
 }
 
 void Socket::write(const std::uint8_t* buffer, std::uint32_t bytes) {
@@ -202,10 +219,6 @@ void Socket::handle(const StreamStep& step) {
 }
 
 void Socket::wait(short events) {
-  if (events == POLLIN && spin_ != nullptr &&
-      spin_->spin_until([&] { return !stream_->is_idle(); })) {
-    return;
-  }
   std::array<pollfd, 2> waits = {pollfd{stream_->fd(), events, 0},
                                  pollfd{interrupt_ == nullptr ? -1 : interrupt_->fd(), POLLIN, 0}};
   const Clock::time_point start = Clock::now();

@@ -38,7 +38,7 @@ class Socket final : public apache::thrift::transport::TVirtualTransport<Socket>
          std::string origin,
          std::shared_ptr<Traffic> traffic = nullptr);
 
-  /// Makes socket reads busy-wait briefly before blocking, to reduce latency. `spin` is not owned;
+  /// Makes await_input() busy-wait briefly before blocking, to reduce latency. `spin` is not owned;
   /// null disables busy-waiting.
   void set_spin_wait(SpinWait* spin) noexcept { spin_ = spin; }
   /// Sets an absolute deadline and a cancellation signal for all subsequent I/O. `interrupt` is not
@@ -70,8 +70,8 @@ class Socket final : public apache::thrift::transport::TVirtualTransport<Socket>
   /// Performs the TLS handshake, which must precede any read or write. Does nothing without TLS.
   void handshake();
   /// Waits until read() is likely to succeed. This saves a failed system call when no input is
-  /// expected yet, as between a response and the next request.
-  void await_input();
+  /// expected yet, as between a response and the next request. Returns false if it finds EOF.
+  [[nodiscard]] bool await_input();
   /// Reads up to `bytes` bytes and returns the count, which is 0 only at EOF or if `bytes` is 0.
   std::uint32_t read(std::uint8_t* buffer, std::uint32_t bytes);
   /// Writes the entire buffer, blocking until it is written or the deadline expires.
@@ -104,6 +104,7 @@ class Socket final : public apache::thrift::transport::TVirtualTransport<Socket>
 
   // Reads from the stream, bypassing the read-ahead buffer. Returns 0 at EOF.
   std::uint32_t receive(std::uint8_t* buffer, std::uint32_t bytes);
+  void count_received(std::uint32_t bytes) noexcept;
   // Handles an incomplete operation: waits for readiness, records EOF, or throws on failure.
   void handle(const StreamStep& step);
   // Waits for the poll() `events`. May return spuriously, so callers retry in a loop.

@@ -21,12 +21,14 @@ class SpinWait {
       : limit_(limit), now_(std::move(now)) {}
 
   /// Busy-waits briefly for `predicate` and returns whether it became true. A false result is
-  /// inconclusive, because spinning may have been skipped.
+  /// inconclusive, because spinning may have been skipped. Propagates the exceptions of
+  /// `predicate`.
   template <class F>
-  [[nodiscard]] bool spin_until(const F& predicate) noexcept {
+  [[nodiscard]] bool spin_until(const F& predicate) {
     if (!should_spin() || spinning_.test_and_set(std::memory_order_acquire)) {
       return false;
     }
+    const ClearOnExit clear_on_exit{spinning_};
     const auto end = now_() + limit_;
     bool found = predicate();
     bool was_descheduled = false;
@@ -37,11 +39,15 @@ class SpinWait {
     }
     const std::uint64_t misses = found ? 0 : misses_.load(std::memory_order_relaxed) + 1;
     misses_.store(was_descheduled ? kMissesMax : misses, std::memory_order_relaxed);
-    spinning_.clear(std::memory_order_release);
     return found;
   }
 
  private:
+  struct ClearOnExit {
+    std::atomic_flag& flag;
+    ~ClearOnExit() { flag.clear(std::memory_order_release); }
+  };
+
   // After kMissesMax consecutive misses, only one in kRetryInterval attempts spins.
   static constexpr std::uint64_t kMissesMax = 16;
   static constexpr std::uint64_t kRetryInterval = 64;

@@ -2,10 +2,12 @@
 
 #include <chrono>
 #include <memory>
+#include <stdexcept>
 #include <utility>
 
 #include <gtest/gtest.h>
 
+#include "net/rpc/closed_by_server.h"
 #include "net/rpc/connection.h"
 #include "net/rpc/server.h"
 #include "support.h"
@@ -38,6 +40,13 @@ TEST(SpinWait, AllowsOneSpinningThread) {
     EXPECT_FALSE(spin.spin_until([] { return true; })) << "another caller is already spinning";
     return true;
   }));
+  EXPECT_TRUE(spin.spin_until([] { return true; }));
+}
+
+TEST(SpinWait, RemainsUsableAfterAnException) {
+  SpinWait spin(seconds(60));
+  const auto fail = []() -> bool { throw std::runtime_error("failed"); };
+  EXPECT_THROW(static_cast<void>(spin.spin_until(fail)), std::runtime_error);
   EXPECT_TRUE(spin.spin_until([] { return true; }));
 }
 
@@ -88,6 +97,10 @@ TEST(SpinWait, DoesNotAffectResponses) {
     for (int call = 0; call < 100; ++call) {
       EXPECT_EQ(hello(connection, "echo"), "echo");
     }
+    EXPECT_EQ(connection.traffic().received, 100 * hello_response("echo").size());
+    const std::string large(100'000, 'x');
+    EXPECT_EQ(hello(connection, large), large);
+    EXPECT_THROW(hello(connection, "runtime_error"), ClosedByServer);
   }
 }
 

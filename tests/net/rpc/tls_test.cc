@@ -87,6 +87,18 @@ TEST_F(Tls, CarriesCalls) {
       << "unsolicited data, such as a session ticket, forced a reconnect";
 }
 
+TEST_F(Tls, SpinningClientReceivesResponsesAndEof) {
+  ConnectionOptions client;
+  client.tls.context = context("operator");
+  client.spin = std::make_shared<SpinWait>(kLongTimeout);
+  NodeConnection connection(address_of(serve("coordinator")), client);
+  for (const std::size_t bytes : {1U, 5000U, 100'000U}) {
+    const std::string text(bytes, 'x');
+    EXPECT_EQ(hello(connection, text), text);
+  }
+  EXPECT_THROW(hello(connection, "runtime_error"), ClosedByServer);
+}
+
 TEST_F(Tls, TrafficExcludesTlsOverhead) {
   serve("coordinator");
   NodeConnection secure = connection_as("operator");
@@ -246,13 +258,17 @@ TEST_F(Tls, ServerRejectsUnknownCa) {
   const auto both = others.path("both.crt");  // It accepts the server, but not the reverse.
   gradmill::test::run_shell("cat " + files.ca + " " + certificates_.path("ca.crt") + " >" + both);
   files.ca = both;
-  NodeConnection connection(
-      address_of(*server_),
-      {.tls = {.context = std::make_shared<TlsContext>(files, TlsRole::kClient)}});
-  const TlsFailure failure = failure_of(connection);
-  EXPECT_EQ(failure.code, ErrorCode::kNotAllowed);
-  EXPECT_EQ(failure.message,
-            address_of(*server_).text() + ": rejected our certificate: unknown CA");
+  // With TLS 1.3, the alert arrives while the client waits for its first response.
+  for (const auto& spin : {std::shared_ptr<SpinWait>(), std::make_shared<SpinWait>(kLongTimeout)}) {
+    ConnectionOptions client;
+    client.tls.context = std::make_shared<TlsContext>(files, TlsRole::kClient);
+    client.spin = spin;
+    NodeConnection connection(address_of(*server_), client);
+    const TlsFailure failure = failure_of(connection);
+    EXPECT_EQ(failure.code, ErrorCode::kNotAllowed);
+    EXPECT_EQ(failure.message,
+              address_of(*server_).text() + ": rejected our certificate: unknown CA");
+  }
   EXPECT_EQ(service_.connections, 0);
 }
 
