@@ -38,15 +38,24 @@ list(APPEND commands COMMAND sed -i "/^  out << .*to_string(/{/\"message=\"/!d}"
 add_custom_command(OUTPUT ${sources} ${headers} "${description}" DEPENDS ${idl_files} embed.cmake
                    COMMAND ${CMAKE_COMMAND} -E make_directory "${generated}/wire" ${commands}
                    VERBATIM)
-add_library(gradmill_wire_types STATIC ${sources} "${description}")
+
+# gradmill_wire_unit(NAME SOURCES … FLAGS …): compiles generated sources as one translation unit. CMake's unity groups
+# cannot have flags of their own.
+function(gradmill_wire_unit name)
+  cmake_parse_arguments(ARG "" "" "SOURCES;FLAGS" ${ARGN})
+  set(unit "${CMAKE_CURRENT_BINARY_DIR}/${name}.cc")
+  list(TRANSFORM ARG_SOURCES REPLACE ".+" "#include <wire/\\0.cpp>\n")
+  string(CONCAT includes ${ARG_SOURCES})
+  file(CONFIGURE OUTPUT "${unit}" CONTENT "${includes}")
+  set_source_files_properties("${unit}" PROPERTIES COMPILE_OPTIONS "${ARG_FLAGS}")
+  target_sources(gradmill_wire_types PRIVATE "${unit}")
+endfunction()
+
+add_library(gradmill_wire_types STATIC "${description}")
 target_include_directories(gradmill_wire_types SYSTEM PUBLIC "${generated}" "${generated}/wire")
 target_link_libraries(gradmill_wire_types PUBLIC PkgConfig::Thrift Threads::Threads PRIVATE gradmill_options)
-target_compile_options(gradmill_wire_types PRIVATE -w ${GRADMILL_COLD_FLAGS})
-set_target_properties(gradmill_wire_types PROPERTIES UNITY_BUILD ON UNITY_BUILD_MODE GROUP)
-foreach(source IN LISTS sources)
-  if(source MATCHES "Service[.]cpp$")
-    set_source_files_properties("${source}" PROPERTIES UNITY_GROUP services)
-  else()
-    set_source_files_properties("${source}" PROPERTIES UNITY_GROUP types)
-  endif()
-endforeach()
+target_compile_options(gradmill_wire_types PRIVATE -w)
+# Every online prediction calls a node, so that service and its types are hot.
+gradmill_wire_unit(node SOURCES common_constants common_types node_types NodeService)
+gradmill_wire_unit(types SOURCES client_types coordinator_types files_types web_types FLAGS ${GRADMILL_COLD_FLAGS})
+gradmill_wire_unit(coordinator SOURCES CoordinatorService FLAGS ${GRADMILL_COLD_FLAGS})
