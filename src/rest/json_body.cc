@@ -18,9 +18,11 @@ namespace {
 using nlohmann::json;
 
 /// A SAX handler that limits the depth. The library's own callback takes quadratic time.
+/// `Listener` has the methods of JsonListener.
+template <class Listener>
 class BoundedEvents final : public json::json_sax_t {
  public:
-  explicit BoundedEvents(JsonListener& listener) : listener_(listener) {}
+  explicit BoundedEvents(Listener& listener) : listener_(listener) {}
 
   bool null() override { return scalar(nullptr); }
   bool boolean(bool value) override { return scalar(value); }
@@ -61,7 +63,7 @@ class BoundedEvents final : public json::json_sax_t {
  private:
   template <class Value>
   bool scalar(const Value& value) {
-    listener_.scalar(key_, json(value));
+    listener_.scalar(key_, value);
     return true;
   }
 
@@ -74,13 +76,14 @@ class BoundedEvents final : public json::json_sax_t {
     return true;
   }
 
-  JsonListener& listener_;
+  Listener& listener_;
   std::string key_;
   int depth_ = 0;
   json::value_t root_ = json::value_t::null;
 };
 
-class TreeBuilder final : public JsonListener {
+/// Constructs scalars in place, because the destructor of a temporary json is slow.
+class TreeBuilder {
  public:
   explicit TreeBuilder(json& root) : root_(root) {
     constexpr std::size_t kUsualDepth = 4;
@@ -88,21 +91,22 @@ class TreeBuilder final : public JsonListener {
     elements_.reserve(kBufferedElementsMax);
   }
 
-  void scalar(const std::string& key, json value) override {
+  template <class Value>
+  void scalar(const std::string& key, const Value& value) {
     if (open_.empty() || !open_.back()->is_array()) {
-      put(key, std::move(value));
+      put(key, value);
       return;
     }
-    elements_.push_back(std::move(value));
+    elements_.emplace_back(value);
     if (elements_.size() == kBufferedElementsMax) {
       append_elements();
     }
   }
-  void begin(const std::string& key, json::value_t type) override {
+  void begin(const std::string& key, json::value_t type) {
     append_elements();
     open_.push_back(&put(key, json(type)));
   }
-  void end() override {
+  void end() {
     append_elements();
     open_.pop_back();
   }
@@ -162,7 +166,7 @@ std::string replace_lone_surrogates(std::string text) {
 }
 
 /// Returns the type of the outermost value, which is null for any scalar.
-json::value_t read_value(std::string_view text, JsonListener& listener) {
+json::value_t read_value(std::string_view text, auto& listener) {
   std::string repaired;
   if (text.find("\\u") != std::string_view::npos) {
     text = repaired = replace_lone_surrogates(std::string(text));
@@ -172,18 +176,22 @@ json::value_t read_value(std::string_view text, JsonListener& listener) {
   return events.root();
 }
 
+void require_object(json::value_t root) {
+  if (root != json::value_t::object) {
+    throw invalid_input("the request body must be a JSON object");
+  }
+}
+
 }  // namespace
 
 void read_object(std::string_view text, JsonListener& listener) {
-  if (read_value(text, listener) != json::value_t::object) {
-    throw invalid_input("the request body must be a JSON object");
-  }
+  require_object(read_value(text, listener));
 }
 
 json parse_object(std::string_view text) {
   json value;
   TreeBuilder builder(value);
-  read_object(text, builder);
+  require_object(read_value(text, builder));
   return value;
 }
 

@@ -44,6 +44,39 @@ TEST(Encoder, StandardizesInDoublePrecision) {
                           smooth_clip(1.5 * unit)));
 }
 
+TEST(Encoder, CheckRejectsTheSameCellsAsEncode) {
+  NumericInput date;
+  date.date_format = "%Y-%m-%d";
+  const std::vector<EncodedColumn> columns = {Encoder::plain(1, 1).columns().front(),
+                                              {"kind", CategoricalInput{{"ash", "elm"}}},
+                                              {"imputed", NumericInput()},
+                                              {"date", date}};
+  const auto failure_of = [](const auto& action) -> std::string {
+    try {
+      action();
+      return "";
+    } catch (const Error& error) {
+      return error.what();
+    }
+  };
+  CellRows rows;
+  const auto text = [&](const char* value) { return Cell::of_text(rows.texts.intern(value)); };
+  for (const bool is_compact : {false, true}) {
+    const Encoder encoder({}, columns, is_compact);
+    int rejected = 0;
+    for (const Cell cell : {Cell(), Cell::of_number(1e300), text("oak"), text("2024-05-17")}) {
+      for (std::size_t k = 0; k < columns.size(); ++k) {
+        rows.cells.assign(2 * columns.size(), Cell::of_number(1));
+        rows.cells[columns.size() + k] = cell;
+        const std::string expected = failure_of([&] { return encoder.encode(rows, 0, 2); });
+        EXPECT_EQ(failure_of([&] { encoder.check(rows); }), expected);
+        rejected += expected.empty() ? 0 : 1;
+      }
+    }
+    EXPECT_EQ(rejected, 4 + 0 + 2 + 1) << "summed over the columns";
+  }
+}
+
 TEST(Encoder, AddsAMissingIndicatorAndOneHotCategories) {
   const Table table = table_of(
       "n,kind,y\n1,elm,0\n,ash,1\n3,fir,0\n1,elm,1\n3,ash,0\n1,fir,1\n3,elm,0\n1,ash,1\n3,fir,0\n"

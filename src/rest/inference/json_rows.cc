@@ -89,6 +89,28 @@ std::string field_of_json(const json& value, const table::EncodedColumn& column)
                              : "0";
 }
 
+/// Converts a value like a CSV field. Inlining this would slow down the fast paths of cell_in().
+[[gnu::noinline]] table::Cell interpreted_cell(const json& value,
+                                               const table::EncodedColumn& column,
+                                               const table::Header& header,
+                                               table::TextPool& texts) {
+  const std::string field = field_of_json(value, column);
+  if (const auto* const category = std::get_if<table::CategoricalInput>(&column.input);
+      category != nullptr && value.is_number_float() && field.find('.') != std::string::npos &&
+      std::ranges::binary_search(category->values, field) && !category->by_number.find(field)) {
+    throw invalid_input("column " + formats::in_quotes(column.name) +
+                        " has several categories that equal " + field +
+                        "; send the value as a JSON string");
+  }
+  const table::Cell cell = table::interpret_field(field, column, header, texts);
+  // Tensors pass dates as Unix timestamps.
+  const auto* const number = std::get_if<table::NumericInput>(&column.input);
+  const bool is_timestamp = number != nullptr && !number->date_format.empty() &&
+                            value.is_number() && cell.is_text() &&
+                            !table::parse_date_seconds(texts[cell.text()], number->date_format);
+  return is_timestamp ? table::Cell::of_number(value.get<double>()) : cell;
+}
+
 }  // namespace
 
 table::Cell cell_in(const json& value,
@@ -107,20 +129,7 @@ table::Cell cell_in(const json& value,
       return cell;
     }
   }
-  const std::string field = field_of_json(value, column);
-  if (const auto* const category = std::get_if<table::CategoricalInput>(&column.input);
-      category != nullptr && value.is_number_float() && field.find('.') != std::string::npos &&
-      std::ranges::binary_search(category->values, field) && !category->by_number.find(field)) {
-    throw invalid_input("column " + formats::in_quotes(column.name) +
-                        " has several categories that equal " + field +
-                        "; send the value as a JSON string");
-  }
-  const table::Cell cell = table::interpret_field(field, column, header, texts);
-  // Tensors pass dates as Unix timestamps.
-  const bool is_timestamp = number != nullptr && !is_numeric && value.is_number() &&
-                            cell.is_text() &&
-                            !table::parse_date_seconds(texts[cell.text()], number->date_format);
-  return is_timestamp ? table::Cell::of_number(value.get<double>()) : cell;
+  return interpreted_cell(value, column, header, texts);
 }
 
 table::CellRows rows_in(const json& rows, const table::Encoder& encoder) {

@@ -149,10 +149,9 @@ http::Response predict_csv(Call& call,
 /// Decodes rows, and throws Error(kInvalidInput) if one cannot be encoded. A single row is checked
 /// later, when it is predicted.
 table::CellRows checked_rows(const nlohmann::json& rows, const table::Encoder& encoder) {
-  constexpr std::size_t kAtOnce = 64;
   table::CellRows cells = rows_in(rows, encoder);
-  for (std::size_t first = 0; rows.size() > 1 && first < rows.size(); first += kAtOnce) {
-    static_cast<void>(encoder.encode(cells, first, std::min(kAtOnce, rows.size() - first)));
+  if (rows.size() > 1) {
+    encoder.check(cells);
   }
   return cells;
 }

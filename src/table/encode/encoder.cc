@@ -370,6 +370,19 @@ std::vector<float> Encoder::encode(const CellRows& rows,
   return features;
 }
 
+void Encoder::check(const CellRows& rows) const {
+  auto cell = rows.cells.begin();
+  for (std::uint32_t row = 0; cell != rows.cells.end(); ++row) {
+    for (const EncodedColumn& column : columns_) {
+      // Categorical and text columns accept every value.
+      if (const auto* const number = std::get_if<NumericInput>(&column.input)) {
+        value_for(*number, {column.name, rows.texts}, *cell, row);
+      }
+      ++cell;
+    }
+  }
+}
+
 Table Encoder::decode(std::span<const float> features) const {
   Table table;
   table.has_header = header_.has_header;

@@ -206,6 +206,8 @@ class Encoder {
   [[nodiscard]] std::vector<float> encode(const CellRows& rows,
                                           std::size_t first,
                                           std::size_t count) const;
+  /// Throws the error that encode() would throw for all of `rows`, without computing features.
+  void check(const CellRows& rows) const;
   /// Converts encoded feature vectors back to approximate table values. Numbers are recovered to
   /// float precision, dates as seconds, and texts and "other" categories as missing values.
   [[nodiscard]] Table decode(std::span<const float> features) const;
