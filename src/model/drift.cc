@@ -38,7 +38,11 @@ std::optional<Diagnostic> unseen_values_warning(const auto& column,
                ? cell.is_missing() && (categorical == nullptr || !categorical->has_others)
                : !categorical->find(column.format_cell(cell));
   };
-  const auto first = std::find_if(column.cells.begin(), column.cells.end(), is_new);
+  // For numbers, the simpler predicate is equivalent and can be inlined.
+  const auto is_missing = [](table::Cell cell) { return cell.is_missing(); };
+  const auto first = categorical == nullptr
+                         ? std::find_if(column.cells.begin(), column.cells.end(), is_missing)
+                         : std::find_if(column.cells.begin(), column.cells.end(), is_new);
   const auto count = static_cast<std::size_t>(std::count_if(first, column.cells.end(), is_new));
   if (count == 0 || static_cast<double>(count) / static_cast<double>(column.cells.size()) <
                         tolerated_unseen_share(known)) {
@@ -323,14 +327,15 @@ Diagnostics Signature::drift_warnings(const table::CellRows& rows,
                                       std::span<const std::uint32_t> skipped) const {
   const std::vector<table::EncodedColumn>& columns = encoder.columns();
   Diagnostics warnings;
-  std::vector<table::Cell> cells;
-  for (std::size_t k = 0; k < columns.size() && warnings.size() < kDriftWarningsMax; ++k) {
-    cells.clear();
-    for (std::size_t row = 0; row * columns.size() < rows.cells.size(); ++row) {
-      if (skipped.empty() || !std::ranges::binary_search(skipped, row)) {
-        cells.push_back(rows.cells[row * columns.size() + k]);
-      }
+  std::vector<const table::Cell*> row_starts;
+  for (std::size_t row = 0; row * columns.size() < rows.cells.size(); ++row) {
+    if (!std::ranges::binary_search(skipped, row)) {
+      row_starts.push_back(&rows.cells[row * columns.size()]);
     }
+  }
+  std::vector<table::Cell> cells(row_starts.size());
+  for (std::size_t k = 0; k < columns.size() && warnings.size() < kDriftWarningsMax; ++k) {
+    std::ranges::transform(row_starts, cells.begin(), [k](const auto* row) { return row[k]; });
     const RecordColumn column = {columns[k].name, cells, rows.texts};
     if (auto warning = most_specific_warning(column, columns[k], encoder.header())) {
       warnings.push_back(*std::move(warning));

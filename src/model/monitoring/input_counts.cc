@@ -8,7 +8,8 @@
 namespace gradmill::model {
 namespace {
 
-InputCounts count_records(const Signature& signature, const RecordRows& batch) {
+/// Runs on every cell of every online request, so count_value() is inlined.
+[[gnu::flatten]] InputCounts count_records(const Signature& signature, const RecordRows& batch) {
   const std::vector<table::EncodedColumn>& known = signature.encoder.columns();
   const std::vector<ColumnProfile>& usual = signature.training.columns;
   InputCounts counts = {0, std::vector<InputCounts::Column>(usual.size())};
@@ -52,15 +53,18 @@ void count_value(table::Cell cell,
                  InputCounts::Column& counts,
                  std::uint64_t times) {
   const auto count = [&](InputCounts::Kind kind, bool applies) {
-    counts[kind] += times * static_cast<std::uint64_t>(applies);
+    if (applies) [[unlikely]] {
+      counts[kind] += times;
+    }
   };
   const auto* const number = std::get_if<table::NumericInput>(&known.input);
   if (number != nullptr && cell.is_number()) {
     constexpr double kFar = 2;  // Otherwise, the first rows of a sorted table would be unusual.
     const double x = cell.number();
+    // Unlike the other kinds, this one is common, so a branch would be mispredicted.
+    counts[InputCounts::kNonZero] += times * static_cast<std::uint64_t>(x != 0);
     count(InputCounts::kBelow, x < usual.minimum);
     count(InputCounts::kAbove, x > usual.maximum);
-    count(InputCounts::kNonZero, x != 0);
     count(InputCounts::kSmall, kFar * std::abs(x) < usual.small && x != 0);
     count(InputCounts::kLarge, std::abs(x) > kFar * usual.large);
   } else if (cell.is_missing()) {
