@@ -22,8 +22,8 @@ namespace {
 
 using apache::thrift::transport::TTransportException;
 
-// If a wait overruns by more than this, the process is assumed to have been suspended by SIGSTOP, a
-// debugger or CPU starvation.
+// After a delay longer than this, the process is assumed to have been busy elsewhere, or suspended
+// by SIGSTOP, a debugger or CPU starvation.
 constexpr std::chrono::milliseconds kSuspensionThreshold{100};
 // The polling interval for conditions that do not wake poll(), such as acknowledged bytes.
 constexpr int kStepMs = 50;
@@ -171,7 +171,7 @@ std::uint32_t Socket::receive(std::uint8_t* buffer, std::uint32_t bytes) {
 }
 
 void Socket::count_received(std::uint32_t bytes) noexcept {
-  last_active_ = Clock::now();
+  mark_active();
   bytes_read_ += bytes;
   if (traffic_ != nullptr) {
     traffic_->received.fetch_add(bytes, std::memory_order_relaxed);
@@ -182,7 +182,7 @@ void Socket::write(const std::uint8_t* buffer, std::uint32_t bytes) {
   while (bytes > 0) {
     const StreamStep step = stream_->write(buffer, bytes);
     if (step.state == StreamStep::State::kDone) {
-      last_active_ = Clock::now();
+      mark_active();
       bytes_written_ += step.bytes;
       buffer += step.bytes;
       bytes -= step.bytes;
@@ -218,14 +218,20 @@ void Socket::handle(const StreamStep& step) {
   }
 }
 
+bool Socket::mark_active(Clock::duration wait_max) noexcept {
+  const Clock::time_point now = Clock::now();
+  const Clock::duration gap = now - std::exchange(last_active_, now);
+  const bool was_away = gap > wait_max + kSuspensionThreshold;
+  if (was_away && deadline_ < Clock::time_point::max() - gap) {
+    deadline_ += gap;
+  }
+  return was_away;
+}
+
 void Socket::wait(short events) {
   std::array<pollfd, 2> waits = {pollfd{stream_->fd(), events, 0},
                                  pollfd{interrupt_ == nullptr ? -1 : interrupt_->fd(), POLLIN, 0}};
-  const Clock::time_point start = Clock::now();
-  if (const Clock::duration gap = start - last_active_;
-      gap > kSuspensionThreshold && deadline_ < Clock::time_point::max() - gap) {
-    deadline_ += gap;  // Time spent away from this socket does not count against the peer.
-  }
+  mark_active();
   const int timeout = poll_timeout_ms(deadline_);
   const int step = should_abort_ || may_extend_deadline() ? std::min(timeout, kStepMs) : timeout;
   const int ready = ::poll(waits.data(), waits.size(), step);
@@ -235,16 +241,12 @@ void Socket::wait(short events) {
   if (ready > 0 && waits[1].revents != 0) {
     throw TTransportException(TTransportException::INTERRUPTED, "interrupted");
   }
-  const Clock::time_point now = Clock::now();
-  last_active_ = now;
-  if (now - start > std::chrono::milliseconds(step) + kSuspensionThreshold) {
-    // This process was suspended, which is not the peer's fault, so restore the remaining time.
-    deadline_ = now + std::chrono::milliseconds(timeout);
-    return;
+  if (mark_active(std::chrono::milliseconds(step))) {
+    return;  // Read what arrived during the suspension before judging the peer.
   }
-  extend_deadline(now);
+  extend_deadline(last_active_);
   // The deadline applies even if data is still trickling in.
-  if (now >= deadline_) {
+  if (last_active_ >= deadline_) {
     throw TTransportException(TTransportException::TIMED_OUT, "timed out");
   }
   if (should_abort_ && should_abort_()) {

@@ -107,6 +107,9 @@ class Socket final : public apache::thrift::transport::TVirtualTransport<Socket>
   void count_received(std::uint32_t bytes) noexcept;
   // Handles an incomplete operation: waits for readiness, records EOF, or throws on failure.
   void handle(const StreamStep& step);
+  // Updates `last_active_`. If much more than `wait_max` has passed, the delay is not the peer's
+  // fault: postpones the deadline by the elapsed time and returns true.
+  bool mark_active(Clock::duration wait_max = {}) noexcept;
   // Waits for the poll() `events`. May return spuriously, so callers retry in a loop.
   void wait(short events);
   // Returns whether the deadline is adaptive and enough bytes have been transferred to extend it.

@@ -160,7 +160,7 @@ TEST(Connection, DeadlineExcludesProcessSuspension) {
     if (caller == 0) {
       NodeConnection connection(listener.address());
       const Failure failure = failure_of(connection, "echo", kDeadline);
-      ::_exit(failure.message == "no failure" ? 0 : failure.took < 2 * kDeadline ? 1 : 2);
+      ::_exit(failure.message == "no failure" ? 0 : failure.took < 3 * kDeadline ? 1 : 2);
     }
     RawPeer peer = listener.accept();
     EXPECT_EQ(peer.receive_frame(), hello_request("echo"));

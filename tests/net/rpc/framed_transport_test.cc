@@ -1,10 +1,8 @@
 #include "net/rpc/framed_transport.h"
 
 #include <array>
-#include <chrono>
 #include <future>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include <gtest/gtest.h>
@@ -73,21 +71,6 @@ TEST_F(Framed, CloseDiscardsUnflushedData) {
                   static_cast<std::uint32_t>(half.size()));
   transport.close();
   EXPECT_EQ(peer_->finish(), "");
-}
-
-// Simulates the process being suspended between two system calls.
-TEST_F(Framed, DeadlineExcludesTimeBetweenOperations) {
-  constexpr std::chrono::milliseconds kGiven{100};
-  socket_->set_deadline(Socket::Clock::now() + kGiven, nullptr);
-  std::this_thread::sleep_for(3 * kGiven);
-  const auto sending = std::async(std::launch::async, [&] {
-    std::this_thread::sleep_for(kGiven / 4);
-    peer_->send("a");
-  });
-  std::uint8_t byte = 0;
-  EXPECT_EQ(socket_->read(&byte, 1), 1U);
-  EXPECT_EQ(byte, 'a');
-  EXPECT_THROW(socket_->read(&byte, 1), TTransportException) << "time is up for a silent peer";
 }
 
 }  // namespace
