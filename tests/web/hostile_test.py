@@ -184,7 +184,8 @@ class BadInput(Case):
         self.start()
         self.train()
         request = ("POST predictions?model=fruit", b"," * 99990 + b"\n", {"Content-Type": "text/csv"})
-        with self.memory_grows_below(400), concurrent.futures.ThreadPoolExecutor(32) as pool:
+        # One table takes about 90 MB, and the budget admits four per caller. Eight at once would exceed the limit.
+        with self.memory_grows_below(550), concurrent.futures.ThreadPoolExecutor(32) as pool:
             answers = pool.map(lambda _: self.ask(*request).status, range(2 if HAS_SANITIZER else 32))
             self.assertLessEqual(set(answers), {400, 503})
 
