@@ -12,6 +12,7 @@
 #include "base/error.h"
 #include "base/event_log.h"
 #include "base/formats/node_list.h"
+#include "base/processors.h"
 #include "base/program/exit_code.h"
 #include "base/program/process.h"
 #include "coordinator/adapter/coordinator_handler.h"
@@ -75,6 +76,8 @@ std::chrono::milliseconds heartbeat_deadline(const FailureDetection& detection) 
 void prepare_process(const ServeRequest& request) {
   ml::choose_kernel(request.kernel);
   program::keep_freed_memory();
+  // Most of its threads are waiting, so further arenas would only retain more free memory.
+  program::limit_malloc_arenas(usable_processors());
   program::limit_thread_memory();
   program::raise_descriptor_limit();
   program::block_sighup();

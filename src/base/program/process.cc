@@ -111,6 +111,13 @@ void keep_freed_memory() {
   ::mallopt(M_TRIM_THRESHOLD, 8 * kLargest);  // NOLINT(concurrency-mt-unsafe)
 }
 
+void limit_malloc_arenas(int count) {
+  // Called before any other thread is started.
+  if (std::getenv("MALLOC_ARENA_MAX") == nullptr) {  // NOLINT(concurrency-mt-unsafe)
+    ::mallopt(M_ARENA_MAX, count);                   // NOLINT(concurrency-mt-unsafe)
+  }
+}
+
 void ignore_hangup() {
   log_event({.event = "hangup_ignored",
              .message = "SIGHUP: there are no certificate files to reload",

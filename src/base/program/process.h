@@ -23,6 +23,11 @@ namespace gradmill::program {
 /// avoids page faults in servers that run short tasks. Call it before other threads start.
 void keep_freed_memory();
 
+/// Limits malloc to `count` arenas, unless MALLOC_ARENA_MAX is set. glibc's default is eight per
+/// core, and after keep_freed_memory() each stays at its largest size. Call it before other threads
+/// start.
+void limit_malloc_arenas(int count);
+
 /// Sets the default thread stack size to 1 MiB and, under `ulimit -v`, limits the malloc arenas, so
 /// that many threads fit in the address space. Call it before other threads start.
 void limit_thread_memory();
