@@ -43,8 +43,10 @@ wire::JobModelResponse JobResults::model(const std::string& id) {
   const job::TrainingOutputs trained = outputs(id);
   const auto publish = [&](const formats::ModelFile& part) {
     const Blob blob = model_blob(part);
-    partial_models_.put(
-        blob.ref, std::make_shared<const PartialModel>(PartialModel{id, blob}), blob.ref.bytes);
+    partial_models_.put(blob.ref,
+                        std::make_shared<const PartialModel>(PartialModel{id, blob}),
+                        blob.ref.bytes,
+                        trained.specification);
     return blob.ref;
   };
   if (!file) {

@@ -61,8 +61,8 @@ class JobResults {
     std::string job;
     Blob file;
   };
-  LruCache<BlobRef, PartialModel> partial_models_{std::uint64_t{64}
-                                                  << 20U};  // Awaiting their download.
+  // Models that await their download. Each is owned by its job's specification.
+  LruCache<BlobRef, PartialModel> partial_models_{std::uint64_t{64} << 20U};
 };
 
 }  // namespace gradmill::coordinator

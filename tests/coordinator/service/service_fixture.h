@@ -78,9 +78,8 @@ class InProcessLink final : public NodeLink {
       interrupted_.wait(false);
     }
     check();
-    // As on a real node, a learner is created from its name and settings.
-    const TaskRequest received =
-        request.input.learner == nullptr ? request : wire::request_from(wire::to_wire(request));
+    // Like a real node, the worker shares neither learner nor specification with the coordinator.
+    const TaskRequest received = wire::request_from(wire::to_wire(request));
     return with_fault(node_.worker.run(fence_, received, wait));
   }
   TaskResponse poll_task(const TaskId& task, bool yield, std::chrono::milliseconds wait) override {
