@@ -132,7 +132,8 @@ table::Cell cell_in(const json& value,
   return interpreted_cell(value, column, header, texts);
 }
 
-table::CellRows rows_in(const json& rows, const table::Encoder& encoder) {
+// Flattened, because g++ would otherwise make several calls for each cell.
+[[gnu::flatten]] table::CellRows rows_in(const json& rows, const table::Encoder& encoder) {
   check_shape(rows, encoder.columns());
   table::CellRows all;
   all.cells.reserve(encoder.columns().size());
