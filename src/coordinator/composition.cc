@@ -76,8 +76,8 @@ std::chrono::milliseconds heartbeat_deadline(const FailureDetection& detection) 
 void prepare_process(const ServeRequest& request) {
   ml::choose_kernel(request.kernel);
   program::keep_freed_memory();
-  // Most of its threads are waiting, so further arenas would only retain more free memory.
-  program::limit_malloc_arenas(usable_processors());
+  // More arenas would retain more free memory, and with fewer, requests contend for their locks.
+  program::limit_malloc_arenas(2 * usable_processors());
   program::limit_thread_memory();
   program::raise_descriptor_limit();
   program::block_sighup();
