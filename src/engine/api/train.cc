@@ -20,6 +20,9 @@ class ProgressTracker {
   explicit ProgressTracker(const TrainOptions& options) : callback_(options.on_progress) {}
 
   void fit_advanced(std::uint32_t fit, const ml::FitProgress& progress) {
+    if (fit >= fits_) {
+      return;  // A speculative fit that the job does not need.
+    }
     if (!progress.curve.empty()) {
       latest_.at(fit) = progress.curve.back();
     }
