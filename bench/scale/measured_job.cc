@@ -48,7 +48,7 @@ MeasuredJob::MeasuredJob(const std::string& path,
       engine::create_training_job(engine::DataPaths{{"store:train.csv"}},
                                   parsed,
                                   {.stored_file = [&](const FileRef&) { return file; },
-                                   .stored_chunk = std::bind_front(&MeasuredJob::load, this)});
+                                   .stored_blob = std::bind_front(&MeasuredJob::load, this)});
   for (const Blob& blob : training.blobs) {
     store(blob);
   }

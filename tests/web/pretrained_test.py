@@ -110,6 +110,18 @@ class Pretrained(Case):
         self.assertEqual(self.ok("GET jobs/p/items/0/image"), self.images[0])
         self.refused(404, "no image", "GET jobs/p/items/1/image")
 
+    def test_a_request_to_fine_tune_reads_the_stored_backbone(self):
+        # The node only has to report the extra, because the request is refused. The suite finetune trains.
+        for package in "onnxscript", "timm", "torch", "torchvision":
+            (self.folder / f"extra/{package}-1.dist-info").mkdir(parents=True)
+            (self.folder / f"extra/{package}-1.dist-info/METADATA").write_text(f"Name: {package}\nVersion: 1\n")
+            (self.folder / f"extra/{package}.py").touch()
+        os.environ["PYTHONPATH"] += f":{self.folder}/extra"
+        self.start()
+        self.register("image")
+        self.client("file", "put", "--recursive", "images", "colours")
+        self.refused(400, "cannot be fine-tuned", "POST jobs", {"data_id": "store:colours/", "backbone": "image", "fine_tune": True})
+
     def test_training_and_jobs_on_images(self):
         self.start()
         self.client("file", "put", "--recursive", "images", "colours")

@@ -10,6 +10,7 @@ import subprocess
 import sys
 import time
 from pathlib import Path
+from urllib.request import ProxyHandler, Request, build_opener
 
 import numpy as np
 import onnxruntime
@@ -194,6 +195,21 @@ def test_a_frozen_model_that_is_kept_becomes_the_champion(cluster):
     metrics = cluster.client("train", "few", *recipe)["metrics"]
     assert metrics["error"] == metrics["frozen_error"] < metrics["fine_tuned_error"]
     assert "backbone is unchanged" in str(cluster.client("model", "show", "kept@champion"))
+
+
+def test_fine_tuning_over_http(cluster):
+    cluster.client("file", "put", "--recursive", "few", "few")
+    cluster.client("model", "import", "resnet18", "--model", "stored")
+    job = {"job_id": "web", "data_id": "store:few/", "model": "web", "backbone": "stored"}
+    request = Request(
+        f"http://127.0.0.1:{cluster.coordinators[0].http_port}/api/v1/jobs",
+        json.dumps({**job, "fine_tune": True, "epochs": 1, "image_size": 32}).encode(),
+        {"Content-Type": "application/json"},
+    )
+    build_opener(ProxyHandler({})).open(request, timeout=120).close()
+    assert "fine_tuned_error" in cluster.client("job", "follow", "web")["metrics"]
+    cluster.client("model", "export", "web@1", "--output", "web.safetensors")
+    assert served_accuracy(cluster, "web.safetensors") > 0.2
 
 
 def test_an_import_without_weights_does_not_hide_a_short_name(cluster):

@@ -124,7 +124,7 @@ engine::Resolvers cluster_resolvers(CoordinatorClient& link,
   resolvers.stored_directory = [&link](const std::string& prefix) {
     return open_stored_files(link, directory_downloads(link, {.prefix = prefix}, ""));
   };
-  resolvers.stored_chunk = [&link](const BlobRef& chunk) { return link.get_blob(chunk); };
+  resolvers.stored_blob = [&link](const BlobRef& chunk) { return link.get_blob(chunk); };
   resolvers.backbone = [&link, options](const std::string& name) {
     return engine::registered_backbone(resolve_backbone(link, name, options));
   };

@@ -34,8 +34,9 @@ engine::Resolvers coordinator_resolvers(Call& call, const NodeFilter& nodes) {
     }
     return all;
   };
-  resolvers.stored_chunk = [&files = backend.files](const BlobRef& chunk) {
-    return files.read_chunk(chunk);
+  resolvers.stored_blob = [&backend](const BlobRef& ref) {
+    JobResults& results = backend.coordinator.results();
+    return results.is_result(ref) ? results.get_blob(ref) : backend.files.read_chunk(ref);
   };
   resolvers.backbone = [&backend, user = call.principal.user](const std::string& name) {
     return engine::registered_backbone(*backend.predictor.served(

@@ -64,7 +64,8 @@ class FileStore {
   /// Like put_chunk(), but protects the chunk until it is committed, for up to a day. The
   /// protection also ends when the disk fills up or the leader changes.
   virtual void stage_chunk(const Blob& chunk) = 0;
-  /// Reads and verifies a chunk. Throws Error(kNotFound) if it is unknown.
+  /// Reads and verifies a chunk of a file. Throws Error(kNotFound) if it is unknown. Other blobs,
+  /// such as model files, are stored in other ways; read them with JobStore::read_blob().
   [[nodiscard]] virtual Blob read_chunk(const BlobRef& chunk) = 0;
 
   /// Adds a version to each file, atomically. Uses only the names and extents of `files`, and

@@ -133,7 +133,7 @@ class JobCreator {
     open_if_stored(paths.validation);
     const auto load = [this](const BlobRef& ref) {
       if (last_chunk_.ref != ref) {
-        last_chunk_ = resolvers_.stored_chunk(ref);
+        last_chunk_ = resolvers_.stored_blob(ref);
       }
       return last_chunk_;
     };
@@ -297,7 +297,7 @@ class JobCreator {
   [[nodiscard]] Backbone fine_tunable_backbone() const {
     const auto decoded = [this](const Blob& file) {
       return formats::decode_model(
-          (file.bytes != nullptr ? file : resolvers_.stored_chunk(file.ref)).bytes, "the backbone");
+          (file.bytes != nullptr ? file : resolvers_.stored_blob(file.ref)).bytes, "the backbone");
     };
     const std::string name = options_.backbone.empty() ? "resnet18" : options_.backbone;
     Backbone backbone = resolvers_.backbone(name);

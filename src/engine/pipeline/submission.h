@@ -31,8 +31,8 @@ struct Resolvers {
   std::function<StoredFile(const FileRef&)> stored_file{};
   /// Opens the newest version of each stored file whose name starts with `prefix`.
   std::function<std::vector<StoredFile>(const std::string& prefix)> stored_directory{};
-  /// Reads a chunk of a stored file, to recognise an image that lacks a known extension.
-  BlobLoader stored_chunk{};
+  /// Reads a chunk of a stored file, or the file of a registered backbone.
+  BlobLoader stored_blob{};
   std::function<Backbone(const std::string&)> backbone = [](const std::string& source) {
     return local_backbone(source, {});
   };
