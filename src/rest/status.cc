@@ -2,8 +2,8 @@
 
 #include <thrift/transport/TTransportException.h>
 
+#include "base/event_log.h"
 #include "base/plain_text.h"
-#include "net/rpc/process_setup.h"
 #include "rest/option_fields.h"
 #include "rest/route.h"
 #include "wire/diagnostic_convert.h"
@@ -18,18 +18,27 @@ http::HttpError current_http_error() {
   } catch (const Error& error) {
     http::HttpError refusal(status_of(error.code()), error.diagnostic().text(field_spelling));
     refusal.cause = error.diagnostic();
+    refusal.log_message = error.log_message();
     return refusal;
   } catch (const std::bad_alloc&) {
     return {503, "out of memory; try again later"};
   } catch (const apache::thrift::transport::TTransportException&) {
     throw;
   } catch (const std::exception& error) {
-    rpc::warn_rate_limited(std::string("a request failed: ") + error.what());
-    return {500, "internal error"};
+    http::HttpError failure(500, "internal error; the server's log has the cause");
+    failure.log_message = error.what();
+    return failure;
   }
 }
 
 http::Response problem_response(const http::Request& request, const http::HttpError& error) {
+  if (error.status == 500) {
+    // The query string and the headers may hold secrets.
+    log_event({.level = LogLevel::kError,
+               .event = "request_failed",
+               .fields = {{"method", request.method}, {"path", request.path.substr(0, 200)}},
+               .message = error.log_message.empty() ? error.what() : error.log_message});
+  }
   wire::Problem problem;
   problem.title = http::reason_phrase(error.status);
   problem.status = error.status;

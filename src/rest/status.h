@@ -27,6 +27,7 @@ namespace gradmill::rest {
 [[nodiscard]] http::HttpError current_http_error();
 
 /// Formats an error as problem details (RFC 9457), or as the Open Inference Protocol specifies.
+/// Every error response of both servers is made here, so this also logs the cause of a status 500.
 [[nodiscard]] http::Response problem_response(const http::Request& request,
                                               const http::HttpError& error);
 

@@ -396,4 +396,5 @@ class Lists(Case):
         self.assertEqual(file.stat().st_mode & 0o77, 0)
         file.write_bytes(file.read_bytes().replace(b"red", b"rid"))
         self.refused(500, "corrupt", "POST jobs", {"data_id": data})
+        self.assertRegex(self.coordinator.log(), "request_failed method=POST path=/api/v1/jobs: .*corrupt")
         self.ok("POST jobs", {"data_id": self.upload(table)})

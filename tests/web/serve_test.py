@@ -201,6 +201,19 @@ class Serve(Case):
         (worker,) = children_of(server)
         self.assertIn("Seccomp:\t2", pathlib.Path(worker).read_text())
 
+    def test_logs_the_cause_of_a_failure(self):
+        self.enable_pretrained()
+        python = self.folder / "python"
+        python.write_text(f'#!/bin/sh\nexec {os.environ["GRADMILL_PYTHON"]} "$@"\n')
+        python.chmod(0o755)
+        os.environ["GRADMILL_PYTHON"] = str(python)
+        server = self.serve(model="image")
+        python.unlink()
+        (worker,) = children_of(server)
+        os.kill(int(pathlib.Path(worker).parent.name), 9)
+        answer = self.refused(500, "GRADMILL_PYTHON", "POST /predict", *form((self.folder / "images/red/0.png").read_bytes()))
+        self.assertIn(f"request_failed method=POST path=/predict: {answer.body['detail']}", server.log())
+
     def test_bad_input_gets_one_error(self):
         self.serve()
         (self.folder / "cut.safetensors").write_bytes(self.file.read_bytes()[:100])

@@ -79,7 +79,8 @@ class HttpError : public std::runtime_error {
 
   int status;
   Fields headers;
-  Diagnostic cause;  ///< The structure of the message, if it has a code.
+  Diagnostic cause;         ///< The structure of the message, if it has a code.
+  std::string log_message;  ///< If not empty, a fuller cause, which the client must not see.
 };
 
 /// Decodes %XX escapes. Throws HttpError(400) if a "%" is not followed by two hexadecimal digits.
