@@ -57,7 +57,10 @@ struct Effects {
 };
 
 /// The first event, also when a job resumes. The kind may find that it has already finished.
-struct Started {};
+struct Started {
+  /// The job last stopped with the executor's process, rather than by a pause or a failure.
+  bool follows_restart = false;
+};
 
 /// A task has a valid result. Occurs at most once per task.
 struct TaskFinished {

@@ -78,7 +78,7 @@ void start_run(ClusterState& state, JobEntry& job) {
   run.share = {job.number, priority, run.kind->share_unit()};
   state.shares.add(run.share);
   state.filters_expire_at = state.now;
-  deliver(state, run, job::Started{});
+  deliver(state, run, job::Started{std::exchange(job.follows_restart, false)});
 }
 
 void stop_run(ClusterState& state, Run& run) {
@@ -144,6 +144,7 @@ void begin_transition(ClusterState& state, JobEntry& job, JobState to, const End
   job.transition = Transition{to, why, has_ended(to) ? state.wall_ms(state.now) : 0};
   job.transition->end.resumable = to == JobState::kFailed && !why.is_deterministic();
   job.changing_state = true;
+  job.follows_restart = false;
   job.command.reset();
   ++job.revision;
   state.unsettled.emplace(job.number, &job);
@@ -235,7 +236,7 @@ Run* find_run_to_requeue(ClusterState& state) {
 
 void restore_jobs(ClusterState& state, std::vector<StoredJob> jobs) {
   for (StoredJob& stored : jobs) {
-    add_job(state, std::move(stored));
+    add_job(state, std::move(stored)).follows_restart = true;
   }
   while (const JobEntry* const job = admit_next(state, JobState::kRecovering)) {
     const job::Summary& summary = job->durable.summary;

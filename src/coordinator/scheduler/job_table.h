@@ -28,6 +28,7 @@ struct JobEntry : Job {
   std::optional<Transition> transition;
   job::Summary latest_summary;  ///< Includes the unsaved commits.
   std::size_t unsaved_commits = 0;
+  bool follows_restart = false;             ///< See job::Started.
   std::size_t occupied_slots = 0;           ///< Includes cancelled attempts that have not ended.
   std::uint64_t highest_attempt = 0;        ///< The next run's attempt ids start above it.
   std::map<TaskKey, ml::FitProgress> fits;  ///< See JobActivity::fits.

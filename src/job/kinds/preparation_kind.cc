@@ -70,7 +70,7 @@ class PreparationKind final : public ReadingKind {
   }
 
   void handle(Event event, TimePoint /*now*/, Effects& effects) override {
-    std::visit(Overload{[&](Started&) { start(effects); },
+    std::visit(Overload{[&](Started& first) { start(first, effects); },
                         [&](TaskFinished& task) { finished(task, effects); },
                         [&](TaskDiverged&) {
                           effects.outcome = Outcome{
@@ -86,7 +86,8 @@ class PreparationKind final : public ReadingKind {
   }
 
  private:
-  void start(Effects& effects) {
+  void start(const Started& event, Effects& effects) {
+    started(event);
     if (saved_work_) {
       compute(
           effects,

@@ -52,10 +52,11 @@ void ReadingKind::acknowledged(Effects& effects) {
 
 void ReadingKind::count_start(Effects& effects, Step then) {
   if (++starts_ > kStartsMax) {
+    reset_starts(commit(effects, [](Effects& /*later*/) {}));
     effects.outcome =
         Outcome{false,
                 "interrupted",
-                fmt::format("reading the data was interrupted {} times; if the coordinator ran "
+                fmt::format("the coordinator stopped {} times while it read the data; if it ran "
                             "out of memory, train on a local copy of the data",
                             kStartsMax)};
   } else {

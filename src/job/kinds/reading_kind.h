@@ -28,6 +28,9 @@ class ReadingKind : public Kind {
   /// Handles the event Committed.
   void acknowledged(Effects& effects);
 
+  /// Handles the event Started. Only restarts of the executor count against a computation, so a job
+  /// that a user resumes has all its starts again.
+  void started(const Started& event) { starts_ = event.follows_restart ? starts_ : 0; }
   /// Runs `then`, unless it has been started too often without a call to reset_starts().
   void count_start(Effects& effects, Step then);
   void reset_starts(Commit& change);

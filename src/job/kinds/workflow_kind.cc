@@ -32,7 +32,8 @@ class WorkflowKind final : public ReadingKind {
         outputs_(state.outputs) {}
 
   void handle(Event event, TimePoint /*now*/, Effects& effects) override {
-    if (std::holds_alternative<Started>(event)) {
+    if (const auto* const start = std::get_if<Started>(&event)) {
+      started(*start);
       advance_if_idle(effects);
     } else if (const auto* const task = std::get_if<TaskFinished>(&event)) {
       store_result(task->key, task->result.output, effects);
