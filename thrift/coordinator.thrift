@@ -14,8 +14,9 @@ struct SubmitJobRequest {
   4: i32 priority,          // From -100 to 100. Free slots go to jobs with a higher priority first.
   5: i32 weight,            // Fair-share weight, from 1 to 1000. Slot time is divided in proportion
                             // to it.
-  7: list<files.FileRef> inputs,  // The stored files that the data came from, at most 1000. They
+  7: list<files.FileRef> inputs,  // The first 1000 stored files that the data came from. They
                                   // become the model's lineage and do not affect the result.
+  9: optional common.BlobRef more_inputs,  // All further files, as lines of store:NAME@VERSION.
   6: common.CallId call_id,  // Idempotency key. A retry does not rerun the job, even if the job has
                             // since been deleted.
   8: list<string> nodes           // Names or addresses of the nodes that may do the work. Empty
@@ -572,7 +573,7 @@ struct ModelDetails {
                                                // random validation split.
   34: i32 row_width,                           // Number of values in an encoded row.
   35: bool suspects_leak,                      // True if a feature seems to reveal the label.
-  30: list<files.FileRef> inputs,              // The stored files that the training job read.
+  30: list<files.FileRef> inputs,              // The first 1000 stored files that its job read.
   22: list<AliasMove> history,                 // Alias changes, oldest first.
   31: optional common.BackboneInfo backbone  // Set if the model has a pretrained network.
 }

@@ -60,14 +60,4 @@ FileRef parse_file_ref(std::string_view text) {
   return {std::string(text), version};
 }
 
-std::vector<FileRef> recorded_inputs(std::vector<FileRef> files) {
-  if (files.size() > kFilesPerCallMax) {
-    const auto rest = files.begin() + kFilesPerCallMax - 2;
-    std::iter_swap(rest, std::min_element(rest, files.end()));
-    std::iter_swap(rest + 1, std::max_element(rest + 1, files.end()));
-    files.resize(kFilesPerCallMax);
-  }
-  return files;
-}
-
 }  // namespace gradmill

@@ -15,7 +15,7 @@ inline constexpr std::string_view kStoreScheme = "store:";
 
 inline constexpr std::size_t kFileNameBytesMax = 1024;
 inline constexpr std::size_t kFileChunkBytesMax = std::size_t{4} << 20U;
-/// The maximum number of files in one call or page, and of input files in a model's lineage.
+/// The maximum number of files in one call or page, and in a model's lineage.
 inline constexpr std::size_t kFilesPerCallMax = 1000;
 /// The maximum number of extents in one call. It limits a file to 256 GiB.
 inline constexpr std::size_t kFileExtentsMax = 65'536;
@@ -41,9 +41,5 @@ void check_file_name(std::string_view name);
 [[nodiscard]] inline FileRef parse_store_path(std::string_view path) {
   return parse_file_ref(path.substr(0, path.size() - (path.ends_with('/') ? 1 : 0)));
 }
-
-/// Shortens a job's input files to kFilesPerCallMax. It keeps the leading files, and the least and
-/// the greatest name, so that garbage collection knows the range of the omitted names.
-[[nodiscard]] std::vector<FileRef> recorded_inputs(std::vector<FileRef> files);
 
 }  // namespace gradmill

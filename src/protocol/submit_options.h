@@ -1,9 +1,13 @@
 // Submission options that do not affect a job's result.
 #pragma once
 
+#include <cstdint>
+#include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
+#include "base/blob.h"
 #include "protocol/file_name.h"
 #include "protocol/job_priority.h"
 #include "protocol/node_filter.h"
@@ -13,9 +17,21 @@ namespace gradmill {
 struct SubmitOptions {
   std::string model{};  ///< See SubmitJobRequest in the IDL.
   JobPriority priority{};
-  std::vector<FileRef> inputs{};  ///< The stored files that the data came from.
+  std::vector<FileRef> inputs{};  ///< The first stored files that the data came from.
   NodeFilter nodes{};
   std::string created_by{};  ///< The authenticated submitter, which only the coordinator sets.
+  /// The stored files after the first kFilesPerCallMax, as lines of store:NAME@VERSION. They are a
+  /// blob because they may not fit in a call, and only garbage collection reads them.
+  std::optional<BlobRef> more_inputs{};
+  std::uint64_t more_input_count = 0;  ///< Only the coordinator sets it.
+
+  /// Sets `inputs` and `more_inputs`. Appends the latter's blob, if there is one, to `uploads`.
+  void record_inputs(std::vector<FileRef> files, std::vector<Blob>& uploads);
+  /// Returns the blobs of a job's specification, followed by those of these options.
+  [[nodiscard]] std::vector<BlobRef> with_own_blobs(std::vector<BlobRef> blobs) const;
 };
+
+/// Parses the content of SubmitOptions::more_inputs. Throws Error(kInvalidInput).
+[[nodiscard]] std::vector<FileRef> parse_input_list(std::string_view lines);
 
 }  // namespace gradmill

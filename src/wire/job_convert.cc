@@ -27,6 +27,9 @@ SubmitJobRequest to_wire(const std::string& id,
   to.specification = encode_specification(specification);
   to.model = options.model;
   to.inputs = to_wire(options.inputs);
+  if (options.more_inputs) {
+    to.__set_more_inputs(to_wire(*options.more_inputs));
+  }
   to.nodes = options.nodes;
   to.priority = options.priority.level;
   to.weight = static_cast<std::int32_t>(options.priority.weight);
@@ -34,11 +37,16 @@ SubmitJobRequest to_wire(const std::string& id,
 }
 
 gradmill::SubmitOptions submit_options_from(const SubmitJobRequest& request) {
-  return {.model = request.model,
-          .priority = {.level = request.priority,
-                       .weight = unsigned_from<std::uint32_t>(request.weight, "the weight")},
-          .inputs = file_refs_from(request.inputs),
-          .nodes = request.nodes};
+  gradmill::SubmitOptions options = {
+      .model = request.model,
+      .priority = {.level = request.priority,
+                   .weight = unsigned_from<std::uint32_t>(request.weight, "the weight")},
+      .inputs = file_refs_from(request.inputs),
+      .nodes = request.nodes};
+  if (request.__isset.more_inputs) {
+    options.more_inputs = blob_from(request.more_inputs, "the list of input files");
+  }
+  return options;
 }
 
 gradmill::BlobRef weights_ref(const JobStatus& status) {

@@ -19,6 +19,7 @@
 #include "client/commands/staging.h"
 #include "client/commands/stored_prediction.h"
 #include "client/commands/submission.h"
+#include "client/files/input_download.h"
 #include "client/link/lookups.h"
 #include "client/report/json_output.h"
 #include "client/report/output_file.h"
@@ -36,9 +37,11 @@
 namespace gradmill::client {
 namespace {
 
-/// Reads and shards the input of a job, and prints the warnings about it.
+/// Reads and shards the input of a job, and prints the warnings about it. `paths` are copies of the
+/// files `stored`, if there are any.
 Submission prepare_prediction(const PredictFileRequest& request,
                               const std::vector<std::string>& paths,
+                              std::vector<FileRef> stored,
                               const ServedModel& model,
                               bool embeds,
                               CoordinatorClient& link,
@@ -51,9 +54,13 @@ Submission prepare_prediction(const PredictFileRequest& request,
   plan.labelled = should_score(arguments, input, plan.model);
   engine::PredictionJob job = engine::make_prediction_job(input, signature, std::move(plan));
   console.warn(job.warnings);
-  return {std::move(job.specification),
-          std::move(job.blobs),
-          {.model = request.model, .priority = request.priority, .nodes = request.nodes}};
+  for (const std::string& path : paths) {
+    drop_unread_files(stored, console.label_paths(path), path, model, input);
+  }
+  SubmitOptions options = {
+      .model = request.model, .priority = request.priority, .nodes = request.nodes};
+  options.record_inputs(std::move(stored), job.blobs);
+  return {std::move(job.specification), std::move(job.blobs), std::move(options)};
 }
 
 /// Leaves a large stored table to the nodes, and reads any other input here.
@@ -66,8 +73,8 @@ Submission prepare_file_prediction(const PredictFileRequest& request,
     std::string path = request.file;
     with_staged_inputs(
         {&path}, link, console, [&](const Console& labelled, const std::vector<FileRef>& inputs) {
-          submission = prepare_prediction(request, {path}, model, /*embeds=*/false, link, labelled);
-          submission->options.inputs = recorded_inputs(inputs);
+          submission =
+              prepare_prediction(request, {path}, inputs, model, /*embeds=*/false, link, labelled);
         });
   }
   return std::move(submission).value();
@@ -219,9 +226,8 @@ int run_embedding_job(const EmbedRequest& request,
   job.nodes = request.nodes;
   job.items = request.items;
   const ServedModel model = resolve_served_model(link, request.model, console);
-  Submission submission =
-      prepare_prediction(job, request.paths, model, /*embeds=*/true, link, console);
-  submission.options.inputs = recorded_inputs(request.stored_inputs);
+  const Submission submission = prepare_prediction(
+      job, request.paths, request.stored_inputs, model, /*embeds=*/true, link, console);
   submit(link, job.job, submission);
   return follow_and_save(job, submission, link, console);
 }

@@ -48,9 +48,10 @@ std::optional<Submission> partitioned_prediction(const PredictFileRequest& reque
   }
   std::string path = request.file;
   engine::FileContents stored;
+  std::map<std::string, FileRef> versions;
   std::vector<FileRef> inputs;
   for (auto& [name, file] : engine::open_stored_path(path, cluster_resolvers(link, {}))) {
-    inputs.push_back(file.version);
+    versions[name] = file.version;
     stored[name] = std::move(file.content);
   }
   engine::PredictionSource source = {{},
@@ -63,6 +64,7 @@ std::optional<Submission> partitioned_prediction(const PredictFileRequest& reque
   for (const std::string& file : table::list_table_files(path, engine::BlobFiles(stored))) {
     source.input.files.training.push_back(file);
     source.input.contents[file] = stored.at(file);
+    inputs.push_back(versions.at(file));
   }
   if (!is_large_splittable_table(source.input)) {
     return std::nullopt;
@@ -70,12 +72,10 @@ std::optional<Submission> partitioned_prediction(const PredictFileRequest& reque
   reject_item_options(request.items, request.output, model);
   engine::PredictionJob job = engine::make_partitioned_prediction_job(
       source, {.model = model, .labelled = request.labelled});
-  return Submission{std::move(job.specification),
-                    std::move(job.blobs),
-                    {.model = request.model,
-                     .priority = request.priority,
-                     .inputs = recorded_inputs(std::move(inputs)),
-                     .nodes = request.nodes}};
+  SubmitOptions options = {
+      .model = request.model, .priority = request.priority, .nodes = request.nodes};
+  options.record_inputs(std::move(inputs), job.blobs);
+  return Submission{std::move(job.specification), std::move(job.blobs), std::move(options)};
 }
 
 std::string save_prediction_file(const engine::PredictionFile& file,

@@ -255,22 +255,20 @@ class TrainCommand {
   }
 
   SubmittedJob submit_job(const engine::TrainingJob& job) {
-    SubmitOptions options = {model_of(request_), request_.priority, job.inputs, request_.nodes};
-    std::ranges::copy(request_.stored_inputs, std::back_inserter(options.inputs));
-    if (options.inputs.size() > kFilesPerCallMax) {
-      console_.print_line("warning: the lineage records only ", kFilesPerCallMax, " files");
-      options.inputs = recorded_inputs(std::move(options.inputs));
-    }
-    submit(link_,
-           request_.job,
-           {.specification = job.specification,
-            .blobs = job.blobs,
-            .options = options,
-            .deferred_blobs = job.deferred_blobs});
+    Submission submission = {.specification = job.specification,
+                             .blobs = job.blobs,
+                             .options = {.model = model_of(request_),
+                                         .priority = request_.priority,
+                                         .nodes = request_.nodes},
+                             .deferred_blobs = job.deferred_blobs};
+    std::vector<FileRef> inputs = job.inputs;
+    std::ranges::copy(request_.stored_inputs, std::back_inserter(inputs));
+    submission.options.record_inputs(std::move(inputs), submission.blobs);
+    submit(link_, request_.job, submission);
     return {.job = request_.job,
             .digest = job_digest(job.specification),
             .coordinators = request_.coordinators,
-            .model = options.model};
+            .model = submission.options.model};
   }
 
   int train_on_cluster(const engine::TrainingJob& training) {

@@ -1,8 +1,11 @@
 #include "client/files/input_download.h"
 
+#include <set>
+
 #include "engine/read/item_set.h"
 #include "table/read/array_table.h"
 #include "table/read/partitions.h"
+#include "table/read/read_table.h"
 
 namespace gradmill::client {
 namespace {
@@ -60,6 +63,33 @@ InputCopy download_input(CoordinatorClient& link,
   const FileRef source = resolve_input(link, reference);
   const std::string path = staged_path(directory, source.name);
   return {source, path, download_files(link, input_downloads(link, source, path), on_progress)};
+}
+
+void drop_unread_files(std::vector<FileRef>& files,
+                       const std::string& source,
+                       const std::string& copy,
+                       const ServedModel& model,
+                       const engine::PredictionInput& input) {
+  if (!table::local_files().is_directory(copy)) {
+    return;
+  }
+  std::set<std::string> read;
+  if (model.backbone && model.backbone->input == InputKind::kImage) {
+    for (const engine::Item& image : input.items) {
+      read.insert(image.name);
+    }
+  } else {
+    for (const std::string& path : table::list_table_files(copy)) {
+      read.insert(source + path.substr(copy.size()));
+      if (const auto labels = table::find_label_file(path, table::local_files())) {
+        read.insert(source + labels->substr(copy.size()));
+      }
+    }
+  }
+  std::erase_if(files, [&](const FileRef& file) {
+    const std::string path = std::string(kStoreScheme) + file.name;
+    return path.starts_with(source + '/') && !read.contains(path);
+  });
 }
 
 }  // namespace gradmill::client

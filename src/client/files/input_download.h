@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "client/files/download.h"
+#include "engine/predict/prediction_input.h"
 
 namespace gradmill::client {
 
@@ -31,5 +32,13 @@ struct InputCopy {
                                        const std::string& reference,
                                        const std::filesystem::path& directory,
                                        const TransferCallback& on_progress = {});
+
+/// If `copy` is a directory, removes from `files` those of its files from which `model` has not
+/// read `input`. `source` is its `store:` path, with which the names of images must also start.
+void drop_unread_files(std::vector<FileRef>& files,
+                       const std::string& source,
+                       const std::string& copy,
+                       const ServedModel& model,
+                       const engine::PredictionInput& input);
 
 }  // namespace gradmill::client

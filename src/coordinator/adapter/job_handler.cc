@@ -18,8 +18,9 @@ void JobHandler::submitJob(wire::SubmitJobResponse& response,
                            const wire::SubmitJobRequest& request) {
   const std::vector<Digest> missing = wire::translate([&] {
     const JobSpecification specification = decode_specification(request.specification);
-    session_.uploads().job = coordinator_.blobs().pin(specification.blobs());
     SubmitOptions options = wire::submit_options_from(request);
+    session_.uploads().job =
+        coordinator_.blobs().pin(options.with_own_blobs(specification.blobs()));
     options.created_by = session_.caller().identity();
     std::vector<Digest> digests = coordinator_.submissions().submit(
         request.job_id, specification, options, wire::call_from(request.call_id));

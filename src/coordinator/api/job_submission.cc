@@ -17,7 +17,8 @@ void submit_job(Coordinator& coordinator,
                 const JobSpecification& specification,
                 std::span<const Blob> blobs,
                 const BlobLoader& deferred_blobs) {
-  const BlobPin pin = coordinator.blobs().pin(specification.blobs());
+  const std::vector<BlobRef> refs = submission.options.with_own_blobs(specification.blobs());
+  const BlobPin pin = coordinator.blobs().pin(refs);
   for (bool has_uploaded = false;;) {
     try {
       const std::vector<Digest> missing = coordinator.submissions().submit(
@@ -29,7 +30,7 @@ void submit_job(Coordinator& coordinator,
         throw Error(ErrorCode::kUnavailable,
                     "the job's data cannot be read back from the store; try again");
       }
-      for (const BlobRef& ref : specification.blobs()) {
+      for (const BlobRef& ref : refs) {
         if (std::ranges::find(missing, ref.digest) == missing.end()) {
           continue;
         }

@@ -81,16 +81,15 @@ wire::JobAccepted submit_training(Call& call, const wire::TrainDataRequest& requ
   const engine::DataPaths paths = {
       {stored_path(request.data_id)},
       request.validation_id.empty() ? "" : stored_path(request.validation_id)};
-  const engine::TrainingJob job = engine::create_training_job(
+  engine::TrainingJob job = engine::create_training_job(
       paths, options, coordinator_resolvers(call, submission.options.nodes));
   submission.options.model =
       request.model.empty() ? engine::default_model_name(paths.training.front()) : request.model;
   check_model_name(submission.options.model);
-  submission.options.inputs = job.inputs;
   if (options.init_from.starts_with(kStoreScheme)) {
-    submission.options.inputs.push_back(call.backend.uploads.open(options.init_from).info.ref());
+    job.inputs.push_back(call.backend.uploads.open(options.init_from).info.ref());
   }
-  submission.options.inputs = recorded_inputs(std::move(submission.options.inputs));
+  submission.options.record_inputs(job.inputs, job.blobs);
   submit_job(
       call.backend.coordinator, submission, job.specification, job.blobs, job.deferred_blobs);
   return accepted;

@@ -60,7 +60,7 @@ struct ModelLineage {
   std::string metric{};           ///< The selection metric; see TrainingPlan.
   Digest validation_rows{};       ///< Identifies the validation rows and how they were split.
   std::string warning{};          ///< A quality warning that prevents automatic promotion, if any.
-  std::vector<FileRef> inputs{};  ///< The stored files that the data came from.
+  std::vector<FileRef> inputs{};  ///< See SubmitOptions.
   // As in TableOrigin.
   std::vector<std::string> warnings{};
   bool suspects_leak = false;

@@ -258,7 +258,8 @@ wire::GetJobResponse JobService::details(const std::string& id) {
     details.model = job.options.model;
     details.priority = job.options.priority.level;
     details.weight = static_cast<std::int32_t>(job.options.priority.weight);
-    details.stored_files = std::ssize(job.options.inputs);
+    details.stored_files =
+        static_cast<std::int64_t>(job.options.inputs.size() + job.options.more_input_count);
     details.nodes = job.options.nodes;
     if (job.durable.outputs.contains(job::kFileOutput)) {
       details.__set_output(wire::to_wire(job.durable.outputs.at(job::kFileOutput)));

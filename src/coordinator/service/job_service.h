@@ -77,7 +77,7 @@ class JobService {
   [[nodiscard]] std::vector<wire::JobSummary> list_beyond(std::vector<EndedJob>& ended);
   /// Returns a job's status, specification and options.
   [[nodiscard]] wire::GetJobResponse details(const std::string& job);
-  /// Returns the stored files that a job's data came from.
+  /// Returns a job's SubmitOptions::inputs.
   [[nodiscard]] std::vector<FileRef> inputs(const std::string& job);
   /// Returns a job's entry in the job list.
   [[nodiscard]] wire::JobSummary summary(const std::string& job);

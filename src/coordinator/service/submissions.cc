@@ -129,7 +129,7 @@ std::vector<Digest> Submissions::submit(const std::string& id,
   evaluation::check_model_fits_file(specification);
   check_submit_options(options, specification);
   const auto shared = std::make_shared<JobSpecification>(specification);
-  const std::vector<BlobRef> blobs = shared->blobs();
+  const std::vector<BlobRef> blobs = options.with_own_blobs(shared->blobs());
   const auto submitted = [&] {
     return calls_.accepted_at(call) || has_job(id, specification, options);
   };
@@ -151,7 +151,7 @@ std::vector<Digest> Submissions::submit(const std::string& id,
   }
   calls_.check_store();
   blobs_.store().check_space();
-  BlobPin pin = blobs_.pin(shared->stored_blobs());
+  BlobPin pin = blobs_.pin(options.with_own_blobs(shared->stored_blobs()));
   if (const SourcePlan* const plan = specification.source(); plan != nullptr && plan->backbone) {
     // The client has no copy of a registered backbone, so report its corruption by name.
     static_cast<void>(durable_registry_.file(*plan->backbone));
@@ -164,6 +164,10 @@ std::vector<Digest> Submissions::submit(const std::string& id,
   try {
     JobAdded submission = admit(id, shared);
     submission.options = options;
+    if (options.more_inputs) {
+      submission.options.more_input_count =
+          parse_input_list(*blobs_.get(*options.more_inputs).bytes).size();
+    }
     submission.blob_pin = std::move(pin);
     lock = scheduler_.lock_running();
     if (!submitted()) {

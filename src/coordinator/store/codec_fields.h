@@ -150,6 +150,8 @@ void visit_fields(MaybeConst<JobAdded> auto& job, const auto& field) {
   field("weight", job.options.priority.weight);
   field("model", job.options.model);
   field("inputs", job.options.inputs);
+  field("more_inputs", job.options.more_inputs);
+  field("more_input_count", job.options.more_input_count);
   field("nodes", job.options.nodes);
   field("created_by", job.options.created_by);
 }

@@ -1,10 +1,10 @@
 #include "coordinator/store/job_data.h"
 
 #include <algorithm>
-#include <map>
+#include <iterator>
 #include <optional>
+#include <set>
 
-#include "base/utc_time.h"
 #include "coordinator/store/blob_refs.h"
 #include "coordinator/store/codec.h"
 
@@ -67,6 +67,18 @@ bool needs_output(const JobSpecification& specification, const JobFate& fate, st
   return is_result && !fate.is_version_deleted;
 }
 
+/// Returns the stored files that a job is known to have read. Version 0.3 recorded at most 1,000,
+/// and a corrupt list names none. Nothing is assumed about other files.
+std::vector<FileRef> known_inputs(SqlConnection& sql, BlobCatalog& catalog, const JobAdded& job) {
+  std::vector<FileRef> inputs = job.options.inputs;
+  if (const std::optional<BlobRef>& more = job.options.more_inputs) {
+    if (const std::optional<Blob> list = catalog.read(sql, more->digest.hex(), nullptr)) {
+      std::ranges::move(parse_input_list(*list->bytes), std::back_inserter(inputs));
+    }
+  }
+  return inputs;
+}
+
 /// A finished job, as one transaction sees it.
 struct FinishedJob {
   FinishedJob(SqlConnection& sql, const std::string& id, JobState state)
@@ -118,14 +130,12 @@ struct FinishedJob {
 /// Finds out what has been deleted since a job ran, counting pending deletions as done.
 class DeletionCheck {
  public:
-  DeletionCheck(SqlConnection& sql, const Deletions& pending)
-      : files_(pending.files.begin(), pending.files.end()),
+  DeletionCheck(SqlConnection& sql, BlobCatalog& catalog, const Deletions& pending)
+      : catalog_(catalog),
+        files_(pending.files.begin(), pending.files.end()),
         includes_resumable_(pending.checkpoints) {
-    for (const SqlRow& row : sql.query("SELECT name, number FROM file_names WHERE number > 0")) {
-      deleted_ms_[row[0].string()] = row[1].integer();
-    }
-    for (const FileRef& file : files_) {
-      deleted_ms_[file.name] = DocumentTable::kUnbounded;
+    for (const SqlRow& row : sql.query("SELECT name, number FROM files")) {
+      stored_.insert({row[0].string(), row[1].integer()});
     }
     for (const ModelRemoved& version : pending.models) {
       models_.emplace(owner::kModel + version.model, version.version);
@@ -144,7 +154,9 @@ class DeletionCheck {
       return std::nullopt;
     }
     FinishedJob found(sql, id, progress.state);
-    found.fate.is_input_deleted = is_input_deleted(sql, found.added);
+    found.fate.is_input_deleted =
+        std::ranges::any_of(known_inputs(sql, catalog_, found.added),
+                            [&](const FileRef& file) { return is_deleted(sql, file); });
     found.fate.is_output_deleted =
         progress.saved_as.version > 0 && is_deleted(sql, progress.saved_as);
     // Registering a version marks the result as taken.
@@ -156,20 +168,8 @@ class DeletionCheck {
 
  private:
   bool is_deleted(SqlConnection& sql, const FileRef& file) const {
-    return files_.contains(file) || !schema::kFiles.get(sql, file.name, file.version);
-  }
-
-  bool is_input_deleted(SqlConnection& sql, const JobAdded& added) const {
-    const std::vector<FileRef>& inputs = added.options.inputs;
-    if (inputs.size() >= kFilesPerCallMax) {  // See recorded_inputs().
-      const auto range = std::minmax_element(inputs.begin(), inputs.end());
-      if (std::any_of(deleted_ms_.lower_bound(range.first->name),
-                      deleted_ms_.upper_bound(range.second->name),
-                      [&](const auto& entry) { return entry.second >= added.submitted_ms; })) {
-        return true;
-      }
-    }
-    return std::ranges::any_of(inputs, [&](const FileRef& file) { return is_deleted(sql, file); });
+    return files_.contains(file) ||
+           (!stored_.contains(file) && !schema::kFiles.get(sql, file.name, file.version));
   }
 
   bool is_registered(SqlConnection& sql, const BlobRef& file) const {
@@ -180,9 +180,10 @@ class DeletionCheck {
         });
   }
 
+  BlobCatalog& catalog_;
   const std::set<FileRef> files_;
   const bool includes_resumable_;
-  std::map<std::string, std::int64_t> deleted_ms_;  // The last deletion of each file's versions.
+  std::set<FileRef> stored_;  // Saves a query per input. It lacks the files that were added since.
   References models_;
 };
 
@@ -194,30 +195,36 @@ HexDigests release_working_data(SqlConnection& sql, const std::string& job, JobS
   return FinishedJob(sql, job, state).release(sql);
 }
 
-void release_obsolete_data(Database& database) {
-  std::int64_t oldest_ms = wall_now_ms();
-  const DeletionCheck check(*database.reader(), {});
+void release_obsolete_data(Database& database, BlobCatalog& catalog) {
+  const DeletionCheck check(*database.reader(), catalog, {});
+  // A job can have a million inputs, so it is examined without the write lock.
+  const auto examine = [&](const std::string& id) {
+    const PooledConnection sql = database.reader();
+    sql->begin_read();
+    return check.examine(*sql, id);
+  };
   const SqlRows ids = job_ids(*database.reader());
   for (const SqlRow& id : ids) {
-    const PooledConnection sql = database.begin_write();  // Running jobs commit in between.
-    if (const std::optional<FinishedJob> found = check.examine(*sql, id[0].string())) {
+    const std::optional<FinishedJob> found = examine(id[0].string());
+    if (!found) {
+      continue;
+    }
+    const PooledConnection sql = database.begin_write();
+    const std::vector<Document> rows = schema::kJobs.range(*sql, found->added.job);
+    // The job may have been deleted meanwhile, and its id reused.
+    if (!rows.empty() &&
+        deserialize<JobAdded>(rows[0].content).submitted_ms == found->added.submitted_ms) {
       found->release(*sql);
       sql->commit();
     }
   }
-  // A deletion concerns only the jobs that were submitted before it.
-  const PooledConnection sql = database.begin_write();
-  for (const Document& first : schema::kJobs.select(*sql, "ORDER BY number LIMIT 1", {})) {
-    oldest_ms = deserialize<JobAdded>(first.content).submitted_ms;
-  }
-  sql->query("DELETE FROM file_names WHERE number > 0 AND number < $1", {oldest_ms});
-  sql->commit();
 }
 
 std::vector<std::string> find_jobs_with_deleted_content(SqlConnection& sql,
+                                                        BlobCatalog& catalog,
                                                         const Deletions& pending) {
   sql.begin_read();
-  const DeletionCheck check(sql, pending);
+  const DeletionCheck check(sql, catalog, pending);
   std::vector<std::string> ids;
   for (const SqlRow& id : job_ids(sql)) {
     const std::optional<FinishedJob> found = check.examine(sql, id[0].string());
@@ -229,9 +236,9 @@ std::vector<std::string> find_jobs_with_deleted_content(SqlConnection& sql,
   return ids;
 }
 
-References references_lost_by(SqlConnection& sql, const Deletions& pending) {
+References references_lost_by(SqlConnection& sql, BlobCatalog& catalog, const Deletions& pending) {
   sql.begin_read();
-  const DeletionCheck check(sql, pending);
+  const DeletionCheck check(sql, catalog, pending);
   References lost = check.models();
   const auto lose_all = [&](const std::string& owner_name) {
     for (const Document& row : schema::kBlobRefs.range(sql, owner_name)) {
@@ -255,34 +262,23 @@ References references_lost_by(SqlConnection& sql, const Deletions& pending) {
   return lost;
 }
 
-void spare_inputs_of_unfetched_jobs(SqlConnection& sql, std::vector<FileRef>& versions) {
+void spare_inputs_of_unfetched_jobs(SqlConnection& sql,
+                                    BlobCatalog& catalog,
+                                    std::vector<FileRef>& versions) {
   sql.begin_read();
-  schema::kJobs.scan(sql, [&](const Document& row) {
-    const auto added = deserialize<JobAdded>(row.content);
-    const auto progress =
-        deserialize<JobProgress>(schema::kProgress.get(sql, row.name).value_or(""));
+  std::set<FileRef> spared;
+  for (const SqlRow& id : job_ids(sql)) {
+    const std::string name = id[0].string();
+    const auto added = deserialize<JobAdded>(schema::kJobs.range(sql, name).at(0).content);
+    const auto progress = deserialize<JobProgress>(schema::kProgress.get(sql, name).value_or(""));
     const bool is_awaited = !has_ended(progress.state) ||
                             (progress.state == JobState::kSucceeded && !progress.result_taken);
-    if (!is_awaited || !copies_input(*added.definition.specification)) {
-      return;
+    if (is_awaited && copies_input(*added.definition.specification)) {
+      const std::vector<FileRef> inputs = known_inputs(sql, catalog, added);
+      spared.insert(inputs.begin(), inputs.end());
     }
-    const std::set<FileRef> inputs(added.options.inputs.begin(), added.options.inputs.end());
-    const bool is_range = added.options.inputs.size() >= kFilesPerCallMax;
-    std::erase_if(versions, [&](const FileRef& file) {
-      return is_range ? inputs.begin()->name <= file.name && file.name <= inputs.rbegin()->name
-                      : inputs.contains(file);
-    });
-  });
-}
-
-void note_file_deletions(SqlConnection& sql, const std::set<std::string>& names) {
-  std::vector<Document> rows;
-  rows.reserve(names.size());
-  for (const std::string& name : names) {
-    schema::kFileNames.remove(sql, name, 1);
-    rows.push_back({name, wall_now_ms(), ""});
   }
-  schema::kFileNames.put_all(sql, rows);
+  std::erase_if(versions, [&](const FileRef& file) { return spared.contains(file); });
 }
 
 }  // namespace gradmill::coordinator::storage

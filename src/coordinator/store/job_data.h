@@ -15,19 +15,21 @@ namespace gradmill::coordinator::storage {
                                               JobState state);
 
 /// Implements JobStore::release_job_data().
-void release_obsolete_data(Database& database);
+void release_obsolete_data(Database& database, BlobCatalog& catalog);
 
 /// Implements JobStore::jobs_with_deleted_content().
 [[nodiscard]] std::vector<std::string> find_jobs_with_deleted_content(SqlConnection& sql,
+                                                                      BlobCatalog& catalog,
                                                                       const Deletions& pending);
 
 /// Returns the references that `pending` and then release_obsolete_data() would remove.
-[[nodiscard]] References references_lost_by(SqlConnection& sql, const Deletions& pending);
+[[nodiscard]] References references_lost_by(SqlConnection& sql,
+                                            BlobCatalog& catalog,
+                                            const Deletions& pending);
 
 /// Removes from `versions` those whose deletion would take unfetched predictions with it.
-void spare_inputs_of_unfetched_jobs(SqlConnection& sql, std::vector<FileRef>& versions);
-
-/// Notes that a version of each file was deleted now, for jobs that record only a range of names.
-void note_file_deletions(SqlConnection& sql, const std::set<std::string>& names);
+void spare_inputs_of_unfetched_jobs(SqlConnection& sql,
+                                    BlobCatalog& catalog,
+                                    std::vector<FileRef>& versions);
 
 }  // namespace gradmill::coordinator::storage

@@ -110,7 +110,13 @@ class RecordWriter {
     auto added = deserialize<JobAdded>(row.content);
     added.definition = definition;
     schema::kJobs.put(sql_, {id, row.number, serialize(added)});
-    add_references(sql_, owner::kInput + id, definition.specification->stored_blobs());
+    add_input_references(added);
+  }
+
+  void add_input_references(const JobAdded& job) {
+    add_references(sql_,
+                   owner::kInput + job.job,
+                   job.options.with_own_blobs(job.definition.specification->stored_blobs()));
   }
 
   void replace_entry(const std::string& id,
@@ -180,8 +186,7 @@ class RecordWriter {
     }
     const std::int64_t last = sql_.query_row("SELECT max(number) FROM jobs")[0].integer();
     schema::kJobs.put(sql_, {record.job, last + 1, serialize(record)});
-    add_references(
-        sql_, owner::kInput + record.job, record.definition.specification->stored_blobs());
+    add_input_references(record);
     jobs_[record.job] = {};
   }
 

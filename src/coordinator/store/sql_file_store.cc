@@ -197,7 +197,7 @@ class SqlFileStore final : public FileStore {
     for (const SqlRow& row : rows) {
       old.push_back({row[0].string(), row[1].integer()});
     }
-    spare_inputs_of_unfetched_jobs(*database_.reader(), old);
+    spare_inputs_of_unfetched_jobs(*database_.reader(), catalog_, old);
     return old;
   }
 
@@ -299,17 +299,14 @@ class SqlFileStore final : public FileStore {
                                                   std::span<const FileRef> files,
                                                   HexDigests& released) {
     std::vector<FileVersion> removed;
-    std::set<std::string> names;
     for (const FileRef& file : files) {
       for (FileVersion& found : matching_versions(sql, file, DocumentTable::kUnbounded)) {
         schema::kFiles.remove(sql, found.name, found.version, found.version);
         schema::kFileExtents.remove(sql, found.name, found.version, found.version);
         released.merge(take_references(sql, owner::kFile + found.ref().text()));
-        names.insert(found.name);
         removed.push_back(std::move(found));
       }
     }
-    note_file_deletions(sql, names);
     return removed;
   }
 

@@ -101,15 +101,15 @@ class SqlJobStore final : public JobStore {
   Garbage collect_garbage() override { return catalog_.collect_garbage(); }
 
   [[nodiscard]] Garbage list_garbage(const Deletions& pending) override {
-    const References lost = references_lost_by(*database_.reader(), pending);
+    const References lost = references_lost_by(*database_.reader(), catalog_, pending);
     return catalog_.list_garbage(lost);
   }
 
-  void release_job_data() override { release_obsolete_data(database_); }
+  void release_job_data() override { release_obsolete_data(database_, catalog_); }
 
   [[nodiscard]] std::vector<std::string> jobs_with_deleted_content(
       const Deletions& pending) override {
-    return find_jobs_with_deleted_content(*database_.reader(), pending);
+    return find_jobs_with_deleted_content(*database_.reader(), catalog_, pending);
   }
 
   void share_backbones() override {

@@ -106,22 +106,36 @@ TEST_P(StoreContract, RepackingRemovesADeletedFileFromASharedChunk) {
 TEST_P(StoreContract, OnlyFinishedJobsLoseTheDataOfADeletedFile) {
   const FileRef first = leader_->upload("a", "");
   const FileRef deleted = leader_->upload("b", "");
-  std::vector<FileRef> many(kFilesPerCallMax, first);
-  many.insert(many.end(), {deleted, leader_->upload("c", "")});
-  const std::vector<std::vector<FileRef>> inputs = {{deleted}, {first}, {deleted}, many};
+  const FileRef last = leader_->upload("c", "");
+  const auto many = [&](std::size_t leading, std::vector<FileRef> files) {
+    files.insert(files.begin(), leading, first);
+    return files;
+  };
+  // Job 2 is as version 0.3 recorded more than 1,000 files.
+  const std::vector<std::vector<FileRef>> inputs = {{deleted},
+                                                    {first},
+                                                    many(kFilesPerCallMax - 1, {last}),
+                                                    many(kFilesPerCallMax, {last}),
+                                                    {deleted},
+                                                    many(kFilesPerCallMax, {deleted, last})};
   for (std::uint32_t n = 0; n < inputs.size(); ++n) {
-    JobAdded job = added_with(std::to_string(n), large_blob(n));
-    job.options.inputs = recorded_inputs(inputs[n]);
-    job.submitted_ms = 1;
+    const std::string id = std::to_string(n);
+    JobAdded job = added_with(id, large_blob(n));
+    std::vector<Blob> lists;
+    job.options.record_inputs(inputs[n], lists);
+    const BlobPin pin = jobs().put_blobs(lists);
     commit({job});
+    if (n > 0) {
+      commit({ended(id)});
+    }
   }
-  commit({ended("1"), ended("2"), ended("3")});
+  jobs().collect_garbage();
   const Garbage expected = jobs().list_garbage({.files = {deleted}});
   leader_->files->remove({&deleted, 1}, "");
   jobs().release_job_data();
   EXPECT_EQ(jobs().collect_garbage().bytes, expected.bytes);
   for (std::uint32_t n = 0; n < inputs.size(); ++n) {
-    EXPECT_EQ(leader_->has(large_blob(n)), n < 2) << n;
+    EXPECT_EQ(leader_->has(large_blob(n)), n < 4) << n;
   }
 }
 

@@ -150,7 +150,7 @@ wire::JobAccepted predict_data(Call& call, const wire::PredictDataRequest& reque
     std::vector<FileRef> images;
     job = engine::make_prediction_job(
         stored_images(call.backend.files, request.data_id, limit, &images), signature, plan);
-    submission.options.inputs = recorded_inputs(std::move(images));
+    submission.options.record_inputs(std::move(images), job.blobs);
   } else {
     submission.options.inputs = {file.info.ref()};
     engine::PredictionInput input =

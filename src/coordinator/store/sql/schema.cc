@@ -63,8 +63,13 @@ void migration_4(SqlConnection& sql) {
   sql.query("CREATE INDEX IF NOT EXISTS audit_by_order ON audit (number)");
 }
 
+/// Keeps version 0.3 away from jobs whose inputs and output it would ignore, and deletes the times
+/// of deletion from which it guessed a job's inputs.
+void migration_5(SqlConnection& sql) { sql.query("DELETE FROM file_names WHERE number > 0"); }
+
 // Never change a released migration; append a new one.
-constexpr std::array kMigrations = {&migration_1, &migration_2, &migration_3, &migration_4};
+constexpr std::array kMigrations = {
+    &migration_1, &migration_2, &migration_3, &migration_4, &migration_5};
 static_assert(std::ssize(kMigrations) == kSchemaVersion);
 
 }  // namespace

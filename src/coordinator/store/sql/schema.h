@@ -28,10 +28,9 @@ inline constexpr DocumentTable kCredentials("credentials");   ///< Its name: wir
 inline constexpr DocumentTable kAudit("audit");               ///< Partition, line number: line.
 inline constexpr DocumentTable kFiles("files");               ///< File, version: FileVersion.
 inline constexpr DocumentTable kFileExtents("file_extents");  ///< File, version: its FileExtents.
-/// File: its last version number. File, time of the last deletion of a version: nothing.
-inline constexpr DocumentTable kFileNames("file_names");
-inline constexpr DocumentTable kFileCalls("file_calls");  ///< Key's hash, time: FileVersions.
-inline constexpr DocumentTable kBlobRefs("blob_refs");    ///< Owner, index: a blob's digest.
+inline constexpr DocumentTable kFileNames("file_names");      ///< File: its last version number.
+inline constexpr DocumentTable kFileCalls("file_calls");      ///< Key's hash, time: FileVersions.
+inline constexpr DocumentTable kBlobRefs("blob_refs");        ///< Owner, index: a blob's digest.
 
 /// The tables that a backup copies.
 inline constexpr std::array kDocumentTables = {
@@ -42,7 +41,7 @@ inline constexpr std::array kDocumentTables = {
 }  // namespace schema
 
 /// The number of migrations.
-inline constexpr std::int64_t kSchemaVersion = 4;
+inline constexpr std::int64_t kSchemaVersion = 5;
 
 /// Throws Error(kInvalidInput) if `version` is newer than kSchemaVersion.
 void check_schema_version(const DatabaseName& name, std::int64_t version);
