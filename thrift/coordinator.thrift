@@ -5,6 +5,14 @@ include "files.thrift"
 
 namespace cpp gradmill.wire
 
+/** The stored file that a prediction job writes when it succeeds. */
+struct StoredOutput {
+  1: string name,               // Ends in .csv, .parquet or .npy. The job adds one version.
+  2: i32 top,                   // Lists this many most probable classes; 0 lists none.
+  3: optional double interval,  // Adds prediction intervals with this coverage, such as 0.9.
+  4: string threshold           // Overrides the decision threshold: P, or LABEL=P.
+}
+
 struct SubmitJobRequest {
   1: string job_id,         // Chosen by the client. Resubmitting an ID refers to the existing job.
   2: string specification (format = "json"),  // The job's input blobs and its plan.
@@ -17,6 +25,7 @@ struct SubmitJobRequest {
   7: list<files.FileRef> inputs,  // The first 1000 stored files that the data came from. They
                                   // become the model's lineage and do not affect the result.
   9: optional common.BlobRef more_inputs,  // All further files, as lines of store:NAME@VERSION.
+  10: optional StoredOutput output,
   6: common.CallId call_id,  // Idempotency key. A retry does not rerun the job, even if the job has
                             // since been deleted.
   8: list<string> nodes           // Names or addresses of the nodes that may do the work. Empty
@@ -109,7 +118,9 @@ struct PredictionStatus {
   4: optional double accuracy,  // Accuracy on the labelled rows predicted so far.
   5: i32 batch_size,            // Rows per batch for the remaining batches.
   6: string model,              // The model name.
-  7: i32 version                // The model version, starting at 1.
+  7: i32 version,               // The model version, starting at 1.
+  8: optional string output     // The stored file that the job has written, as store:NAME@VERSION.
+                                // Lists of jobs omit it.
 }
 
 /** A candidate of a training job: one learning algorithm with its hyperparameters. */
@@ -277,8 +288,8 @@ struct GetJobResponse {
   2: string specification (format = "json"),  // The job's input blobs and its plan.
   3: list<i64> shard_rows,  // Number of rows in each training shard.
   8: i64 stored_files,      // Number of stored files that the data came from.
-  9: optional common.BlobRef output,  // If the nodes have written a prediction job's output file,
-                            // the blob that lists its chunks.
+  9: optional common.BlobRef output,  // If a prediction job has written a file, the blob that
+                            // lists its chunks and warnings.
   4: string model,          // The model name or reference given at submission.
   5: i32 priority,          // From -100 to 100. Free slots go to jobs with a higher priority first.
   6: i32 weight,            // Fair-share weight, from 1 to 1000. Slot time is divided in proportion
@@ -375,10 +386,8 @@ struct JobPredictionsRequest {
   2: i64 first_row,  // Zero-based index of the first row to return.
   3: i32 rows_max,   // Maximum number of rows, at least 1. Values above 65536 are clamped.
   4: i32 wait_ms,    // Maximum wait for output, at most 1000 ms. Ignored once the job has ended.
-  5: bool acknowledge,  // With `first_row` at the end of the output, acknowledges that the caller
-                        // has saved every row. The job may then be garbage-collected early.
-  6: optional files.FileRef saved_as  // With `acknowledge`, the stored file that has the rows. Once
-                                      // that version is deleted, garbage collection deletes the job.
+  5: bool acknowledge  // With `first_row` at the end of the output, acknowledges that the caller
+                       // has saved every row. The job may then be garbage-collected early.
 }
 
 struct JobPredictionsResponse {

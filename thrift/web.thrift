@@ -181,7 +181,14 @@ struct PredictDataRequest {
                       // been deleted.
   8: optional list<string> nodes,  // Run only on these nodes, given by name or host:port.
   9: i32 limit,  // Predict only this many leading rows; 0 predicts all.
-  10: i32 batch_size  // Rows per task; 0 selects the default.
+  10: i32 batch_size,  // Rows per task; 0 selects the default.
+  11: string output,  // Makes the job write a new version of the stored file store:NAME when it
+                      // succeeds. NAME ends in .csv, .parquet or .npy. With a .csv or .parquet
+                      // file, `data_id` may also be a folder of tables.
+  12: list<string> keep,  // Input columns to copy to the output, besides identifiers.
+  13: string threshold,   // For `output`, overrides the decision threshold: P, or LABEL=P.
+  14: optional double interval,  // For `output`, adds prediction intervals with this coverage.
+  15: i32 top             // For `output`, lists this many most probable classes.
 }
 
 /** Imports a pretrained model from the Hugging Face hub. */

@@ -5,6 +5,7 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <span>
 #include <stop_token>
 #include <string>
@@ -43,6 +44,22 @@ struct ClientOptions {
   /// Receives the reason, on the calling thread, whenever a call's job starts to wait for nodes. If
   /// empty, the reason is written to standard error.
   std::function<void(const std::string& message)> on_wait{};
+};
+
+/// The options of a batch prediction job; see `gradmill job submit predict --help`.
+struct PredictionJobOptions {
+  std::string id{};  ///< Random if empty. Submitting the same job with the same ID has no effect.
+  std::vector<std::string> keep{};  ///< The input columns to copy, besides identifiers.
+  bool labelled = false;            ///< Whether to measure the accuracy against the input's labels.
+  std::string threshold{};          ///< P for the positive class, or LABEL=P.
+  std::optional<double> interval{};  ///< The coverage of prediction intervals.
+  std::uint32_t top = 0;             ///< The number of most probable classes to list.
+};
+
+/// A job that the coordinator has stored durably.
+struct AcceptedJob {
+  std::string id;
+  std::vector<Diagnostic> warnings;  ///< About the input.
 };
 
 /// The predictions of a registered model.
@@ -85,6 +102,15 @@ class Client {
   /// Predicts images or texts on the nodes; see Model::predict_items().
   [[nodiscard]] ServedPredictions predict_items(const std::string& reference,
                                                 std::span<const InputItem> items) const;
+  /// Submits a job that predicts `data` and writes a new version of `output`, and returns at once.
+  ///
+  /// `data` is the local or `store:` path of a table, a text file or a directory. `output` is
+  /// store:NAME, where NAME ends in .csv, .parquet or .npy. The job needs no client; once it has
+  /// succeeded, the `prediction.output` of its status names the version.
+  [[nodiscard]] AcceptedJob submit_prediction(const std::string& reference,
+                                              const std::string& data,
+                                              const std::string& output,
+                                              const PredictionJobOptions& options = {}) const;
   /// Runs a job that embeds images or texts; see Model::embed().
   [[nodiscard]] PredictionResult embed(const std::string& reference,
                                        std::span<const InputItem> items) const;

@@ -240,6 +240,63 @@ class Client(BaseClient):
         warn_row_errors(result.errors)
         return result.values[:, np.argsort(labels)].astype(np.float32)
 
+    def submit_prediction(
+        self,
+        reference: str,
+        data: StrPath,
+        output: str,
+        *,
+        keep: Sequence[str] = (),
+        labelled: bool = False,
+        threshold: float | Mapping[Any, float] | None = None,
+        interval: float | None = None,
+        top: int = 0,
+        job_id: str = "",
+    ) -> str:
+        """Submit a batch prediction job that writes a stored file, and return its ID at once.
+
+        The job needs no client. Once it has succeeded, ``["prediction"]["output"]`` of
+        `wait_for_job` is the version that it wrote, as "store:NAME@VERSION".
+
+        Parameters
+        ----------
+        reference : str
+            The model version.
+        data : str or path-like
+            A table, a text file, or a folder of tables or images; also as "store:NAME" or
+            "store:PREFIX/".
+        output : str
+            "store:NAME", where NAME ends in .csv or .parquet, or in .npy for images and texts.
+        keep : sequence of str, default=()
+            The input columns to copy to the output, besides identifiers.
+        labelled : bool, default=False
+            Whether the job measures its accuracy against the labels in `data`.
+        threshold : float or dict, default=None
+            Overrides the model's decision, as in `predict`.
+        interval : float, default=None
+            The coverage of a regressor's prediction intervals, such as 0.9.
+        top : int, default=0
+            The number of most probable classes to list.
+        job_id : str, default=""
+            Random if empty. Submitting the same job with the same ID again has no effect.
+        """
+        if top < 0:
+            raise ValueError(f"top must be at least 0, not {top}")
+        options = _core.PredictionJobOptions()
+        options.id, options.labelled, options.top = job_id, labelled, top
+        options.keep = [keep] if isinstance(keep, str) else list(keep)
+        if interval is not None:
+            options.interval = interval
+        if isinstance(threshold, Mapping):
+            if len(threshold) != 1:
+                raise ValueError("threshold must have exactly one class")
+            options.threshold = "{}={}".format(*next(iter(threshold.items())))
+        elif threshold is not None:
+            options.threshold = str(threshold)
+        job = self._handle().submit_prediction(reference, os.fspath(data), output, options)
+        warn_all(job.warnings)
+        return job.id
+
     def evaluate(
         self, references: str | Sequence[str], X: Any, y: Any = None, **options: Any
     ) -> Evaluation:

@@ -8,6 +8,7 @@
 #include <nanobind/stl/array.h>
 #include <nanobind/stl/chrono.h>
 #include <nanobind/stl/function.h>
+#include <nanobind/stl/optional.h>
 #include <nanobind/stl/string.h>
 #include <nanobind/stl/vector.h>
 
@@ -91,6 +92,19 @@ void bind_client(nb::module_& module) {
       .def_ro("positive_class", &ServedPredictions::positive_class)
       .def_ro("result", &ServedPredictions::result);
 
+  nb::class_<PredictionJobOptions>(module, "PredictionJobOptions")
+      .def(nb::init<>())
+      .def_rw("id", &PredictionJobOptions::id)
+      .def_rw("keep", &PredictionJobOptions::keep)
+      .def_rw("labelled", &PredictionJobOptions::labelled)
+      .def_rw("threshold", &PredictionJobOptions::threshold)
+      .def_rw("interval", &PredictionJobOptions::interval)
+      .def_rw("top", &PredictionJobOptions::top);
+
+  nb::class_<AcceptedJob>(module, "AcceptedJob")
+      .def_ro("id", &AcceptedJob::id)
+      .def_ro("warnings", &AcceptedJob::warnings);
+
   nb::class_<Client>(module, "Client")
       .def(nb::init<ClientOptions>())
       .def("train", train_remotely, "Trains a model, and leaves the data set empty.")
@@ -98,6 +112,7 @@ void bind_client(nb::module_& module) {
       .def("fit_network", fit_network_remotely)
       .def("predict", remote_call(&Client::predict))
       .def("predict_items", &remote_item_call<&Client::predict_items>)
+      .def("submit_prediction", remote_call(&Client::submit_prediction))
       .def("embed", &remote_item_call<&Client::embed>)
       .def("nodes", remote_call(&Client::nodes))
       .def("jobs", remote_call(&Client::jobs))

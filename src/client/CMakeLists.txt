@@ -8,11 +8,12 @@ gradmill_sources(gradmill_cli_commands
           commands/log_pipe.cc
           commands/model_commands.cc commands/model_source.cc commands/node_commands.cc commands/predict_command.cc
           commands/prediction_fetching.cc commands/prediction_input.cc commands/prediction_job.cc
-          commands/prediction_output.cc commands/query_commands.cc commands/stored_prediction.cc
+          commands/prediction_output.cc commands/query_commands.cc
           commands/serve_command.cc commands/staging.cc commands/submission.cc commands/token_commands.cc
           commands/training_command.cc commands/up_command.cc commands/user_commands.cc)
 gradmill_sources(gradmill_client_support
-  SOURCES adapter/thrift_channel.cc api/client.cc api/client_training.cc api/remote_job.cc api/session.cc
+  SOURCES adapter/thrift_channel.cc api/client.cc api/client_prediction.cc api/client_training.cc api/remote_job.cc
+          api/session.cc
           files/catalog.cc files/chunk_plan.cc files/cluster_training.cc files/download.cc
           files/input_download.cc files/local_file.cc
           files/model_download.cc files/upload.cc link/cluster_model.cc link/coordinator_client.cc link/failover_channel.cc link/lookups.cc

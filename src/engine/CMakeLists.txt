@@ -9,7 +9,7 @@ gradmill_sources(gradmill_engine_training
           plan/split_warnings.cc plan/training_job.cc plan/training_labels.cc plan/validation_set.cc
           plan/table_columns.cc plan/table_plan.cc plan/table_shards.cc
           plan/warm_start.cc plan/learners.cc plan/tree_candidates.cc
-          pipeline/preparer.cc pipeline/submission.cc
+          pipeline/preparer.cc pipeline/stored_prediction.cc pipeline/submission.cc
           read/blob_files.cc read/data_set.cc read/idx_images.cc
           read/image_files.cc read/image_set.cc read/item_set.cc read/manifest.cc)
 gradmill_sources(gradmill_engine_exchange
@@ -17,7 +17,7 @@ gradmill_sources(gradmill_engine_exchange
 gradmill_sources(gradmill_engine_prediction
   SOURCES evaluate/evaluation.cc evaluate/promotion.cc
           predict/class_decision.cc predict/output_columns.cc predict/prediction_input.cc predict/prediction_job.cc
-          predict/prediction_json.cc predict/prediction_writer.cc predict/row_details.cc
+          predict/prediction_json.cc predict/prediction_writer.cc predict/row_details.cc predict/stored_output.cc
           evaluate/bootstrap.cc evaluate/comparison.cc evaluate/report.cc)
 gradmill_sources(gradmill_engine_partitions
   SOURCES partition/partition.cc partition/partitioned_prediction.cc partition/partitioned_training.cc

@@ -106,7 +106,7 @@ struct Entry {
 inline constexpr std::uint64_t kWeightsOutput = 0;
 /// The key of the model file of a successful training job.
 inline constexpr std::uint64_t kModelOutput = std::uint64_t{1} << 62U;
-/// The key of the description of the file that a job with a PredictionPlan::source has written.
+/// The key of the description of the file that a prediction job has written.
 inline constexpr std::uint64_t kFileOutput = kModelOutput + 1;
 /// The key of the ModelEvaluation of a complete ensemble, if a node has computed it.
 inline constexpr std::uint64_t kEvaluationOutput = kModelOutput + 2;

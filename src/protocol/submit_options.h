@@ -1,4 +1,4 @@
-// Submission options that do not affect a job's result.
+// Submission options that do not affect a job's weights or predictions.
 #pragma once
 
 #include <cstdint>
@@ -14,6 +14,16 @@
 
 namespace gradmill {
 
+/// The stored file that a prediction job writes when it succeeds.
+struct StoredOutput {
+  std::string name{};                ///< Empty if there is none. Its extension selects the format.
+  std::uint32_t top = 0;             ///< The number of most probable classes to list, or 0.
+  std::optional<double> interval{};  ///< The coverage of prediction intervals.
+  std::string threshold{};           ///< P or LABEL=P; empty for the model's own decision.
+
+  friend bool operator==(const StoredOutput&, const StoredOutput&) = default;
+};
+
 struct SubmitOptions {
   std::string model{};  ///< See SubmitJobRequest in the IDL.
   JobPriority priority{};
@@ -24,6 +34,7 @@ struct SubmitOptions {
   /// blob because they may not fit in a call, and only garbage collection reads them.
   std::optional<BlobRef> more_inputs{};
   std::uint64_t more_input_count = 0;  ///< Only the coordinator sets it.
+  StoredOutput output{};
 
   /// Sets `inputs` and `more_inputs`. Appends the latter's blob, if there is one, to `uploads`.
   void record_inputs(std::vector<FileRef> files, std::vector<Blob>& uploads);

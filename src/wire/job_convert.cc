@@ -30,6 +30,15 @@ SubmitJobRequest to_wire(const std::string& id,
   if (options.more_inputs) {
     to.__set_more_inputs(to_wire(*options.more_inputs));
   }
+  if (const gradmill::StoredOutput& output = options.output; !output.name.empty()) {
+    to.__isset.output = true;
+    to.output.name = output.name;
+    to.output.top = static_cast<std::int32_t>(output.top);
+    to.output.threshold = output.threshold;
+    if (output.interval) {
+      to.output.__set_interval(*output.interval);
+    }
+  }
   to.nodes = options.nodes;
   to.priority = options.priority.level;
   to.weight = static_cast<std::int32_t>(options.priority.weight);
@@ -45,6 +54,12 @@ gradmill::SubmitOptions submit_options_from(const SubmitJobRequest& request) {
       .nodes = request.nodes};
   if (request.__isset.more_inputs) {
     options.more_inputs = blob_from(request.more_inputs, "the list of input files");
+  }
+  if (const StoredOutput& output = request.output; request.__isset.output) {
+    options.output = {output.name,
+                      unsigned_from<std::uint32_t>(output.top, "the number of top classes"),
+                      output.__isset.interval ? std::optional(output.interval) : std::nullopt,
+                      output.threshold};
   }
   return options;
 }

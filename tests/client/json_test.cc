@@ -22,6 +22,7 @@ using nlohmann::json;
 const std::set<std::string>& may_be_null() {
   static const std::set<std::string> kNames = {"previous_champion",
                                                "problem",
+                                               "output",
                                                "accuracy",
                                                "backbone",
                                                "best_round",

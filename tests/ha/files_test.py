@@ -162,7 +162,7 @@ class Commands(FileCase):
 
         for name, command in (("job.safetensors", "job output latest"), ("m.onnx", "model export store:m.safetensors"),
                               ("p.csv", "predict store:m.safetensors store:rows.txt"),
-                              ("p.json", "job submit predict --model toy@1 --data store:rows.txt")):
+                              ("job.csv", "job submit predict --model toy@1 --data store:rows.txt")):
             for output in (name, f"store:{name}"):
                 client(*command.split(), "--output", output)
             self.assertTrue(self.content(name) == (self.root / name).read_bytes(), name)

@@ -1,5 +1,6 @@
 #include "client/commands/prediction_fetching.h"
 
+#include <array>
 #include <chrono>
 #include <cstdint>
 #include <optional>
@@ -9,24 +10,25 @@
 #include <nlohmann/json.hpp>
 #include <wire/client_types.h>
 
+#include "base/durable_file.h"
 #include "base/error.h"
 #include "base/plain_text.h"
 #include "base/program/exit_code.h"
+#include "base/spilled_bytes.h"
 #include "client/commands/job_following.h"
 #include "client/commands/job_reference.h"
 #include "client/commands/model_source.h"
 #include "client/commands/prediction_input.h"
 #include "client/commands/prediction_output.h"
-#include "client/commands/staging.h"
-#include "client/commands/stored_prediction.h"
 #include "client/link/lookups.h"
 #include "client/report/formatting.h"
 #include "client/report/json_output.h"
 #include "client/report/output_file.h"
 #include "client/request/program_name.h"
+#include "client/request/store_path.h"
 #include "engine/predict/class_decision.h"
+#include "engine/predict/stored_output.h"
 #include "wire/description.h"
-#include "wire/file_convert.h"
 #include "wire/job_convert.h"
 #include "wire/json.h"
 #include "wire/prediction_convert.h"
@@ -215,23 +217,52 @@ int show_incomplete(const std::string& id,
                                                    : exit_code_of(status.state);
 }
 
-/// Acknowledges that the predictions were written to `path`, so that the job can be
+/// Acknowledges that the predictions were saved, so that the job can be
 /// garbage-collected early. Errors are ignored: the job is then simply retained for longer.
 void acknowledge_predictions(CoordinatorClient& link,
                              const std::string& job,
-                             std::uint64_t rows,
-                             const std::string& path) try {
+                             std::uint64_t rows) try {
   link.call(&Service::jobPredictions, [&](auto& rpc_request) {
     rpc_request.job_id = job;
     rpc_request.first_row = static_cast<std::int64_t>(rows);
     rpc_request.rows_max = 1;
     rpc_request.acknowledge = true;
-    if (is_store_path(path)) {
-      rpc_request.__set_saved_as(wire::to_wire(std::vector{parse_file_ref(path)}).front());
-    }
   });
 } catch (const Error&) {
   return;
+}
+
+engine::PredictionFile written_file(const wire::GetJobResponse& job, CoordinatorClient& link) {
+  return engine::PredictionFile::decode(
+      *link.get_blob(wire::blob_from(job.output, "the job's output")).bytes);
+}
+
+/// Saves or prints a file that the nodes have written.
+void download_written_file(const engine::PredictionFile& file,
+                           const JobOutputRequest& request,
+                           CoordinatorClient& link,
+                           const Console& console) {
+  require_input(request.top == 0 && !request.interval && request.threshold.empty(),
+                "the job has already written its output; give --threshold, --top and --interval "
+                "when you submit it");
+  require_input(format_of_path(request.output) ==
+                    (file.is_parquet ? engine::OutputFormat::kParquet : engine::OutputFormat::kCsv),
+                std::string("the job has written a file; fetch it with --output FILE.") +
+                    (file.is_parquet ? "parquet" : "csv"));
+  std::vector<SharedBytes> chunks;
+  std::vector<std::string_view> views;
+  for (const BlobRef& ref : file.chunks) {
+    const Blob chunk = link.get_blob(ref);
+    if (names_file(request.output)) {
+      views.push_back(*chunks.emplace_back(share_or_spill(std::string(*chunk.bytes))));
+    } else if (!(console.out << *chunk.bytes)) {
+      throw Error(ErrorCode::kFailed,
+                  "cannot write the predictions: the pipe is closed or the disk is full");
+    }
+  }
+  if (names_file(request.output)) {
+    write_file_durably(request.output, views);
+  }
 }
 
 /// Saves the output of a job with a PredictionPlan::source. Returns the exit code.
@@ -246,17 +277,20 @@ int save_written_file(const JobOutputRequest& request,
         "job ", id, " has a file only once it succeeds; see: ", program_name(), " job follow ", id);
     return program::kJobFailed;
   }
-  const auto file = engine::PredictionFile::decode(
-      *link.get_blob(wire::blob_from(job.output, "the job's output")).bytes);
-  const std::string path = save_prediction_file(file, request, link, console);
+  const engine::PredictionFile file = written_file(job, link);
+  download_written_file(file, request, link, console);
   console.warn(file.warnings);
   const auto rows = static_cast<std::uint64_t>(job.status.prediction.rows);
   if (names_file(request.output)) {
-    show_saved(
-        request.format, path, id, model, {rows, fetch_accuracy(id, link), file.errors}, console);
+    show_saved(request.format,
+               request.output,
+               id,
+               model,
+               {rows, fetch_accuracy(id, link), file.errors},
+               console);
   }
   if (console.out.flush()) {
-    acknowledge_predictions(link, id, rows, path);
+    acknowledge_predictions(link, id, rows);
   }
   return program::kSucceeded;
 }
@@ -270,6 +304,11 @@ int write_predictions(const JobOutputRequest& request,
   const std::string& id = job.status.job_id;
   const PredictionPlan plan = wire::prediction_plan_of(job);
   const ServedModel& model = plan.model;
+  require_input(!is_store_path(request.output),
+                "--output: only the job itself stores its predictions; give --output " +
+                    request.output +
+                    " when you submit it, or write a local file and upload it with " +
+                    program_name() + " file put");
   check_prediction_output(request.output);
   if (plan.source) {
     return save_written_file(request, job, model, link, console);
@@ -286,17 +325,24 @@ int write_predictions(const JobOutputRequest& request,
     console.notify("job ", id, " has no usable image or text");
     return program::kUsage;
   }
-  std::string path;
   if (names_file(request.output)) {
-    path = save_output(request.output, link, console, file);
-    show_saved(request.format, path, id, model, *fetched, console);
+    write_file_durably(request.output, std::array{std::string_view(file)});
+    show_saved(request.format, request.output, id, model, *fetched, console);
   } else if (fetched->accuracy) {
     console.err << fmt::format("accuracy {:.6f}\n", *fetched->accuracy) << std::flush;
   }
   if (console.out.flush()) {
-    acknowledge_predictions(link, id, fetched->rows, path);
+    acknowledge_predictions(link, id, fetched->rows);
   }
   return program::kSucceeded;
+}
+
+void warn_about_stored_output(const std::string& job,
+                              CoordinatorClient& link,
+                              const Console& console) try {
+  console.warn(written_file(find_job(link, job), link).warnings);
+} catch (const Error&) {  // The file is stored, even if the job has since been deleted.
+  return;
 }
 
 }  // namespace gradmill::client

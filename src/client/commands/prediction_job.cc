@@ -17,16 +17,18 @@
 #include "client/commands/prediction_input.h"
 #include "client/commands/prediction_output.h"
 #include "client/commands/staging.h"
-#include "client/commands/stored_prediction.h"
 #include "client/commands/submission.h"
+#include "client/files/cluster_training.h"
 #include "client/files/input_download.h"
 #include "client/link/lookups.h"
 #include "client/report/json_output.h"
 #include "client/report/output_file.h"
 #include "client/request/program_name.h"
 #include "client/request/store_path.h"
+#include "engine/pipeline/stored_prediction.h"
 #include "engine/predict/class_decision.h"
 #include "engine/predict/prediction_job.h"
+#include "engine/predict/stored_output.h"
 #include "model/evaluation/prediction_intervals.h"
 #include "protocol/specification_check.h"
 #include "wire/description.h"
@@ -36,6 +38,30 @@
 
 namespace gradmill::client {
 namespace {
+
+/// Returns the stored file that the job is to write, if --output names one.
+StoredOutput stored_output_of(const PredictFileRequest& request, const ServedModel& model) {
+  if (!is_store_path(request.output)) {
+    return {};
+  }
+  StoredOutput output = {engine::stored_output_name(request.output),
+                         static_cast<std::uint32_t>(request.items.top),
+                         request.rows.interval,
+                         request.rows.threshold};
+  engine::check_stored_output(output, model);
+  return output;
+}
+
+Submission prediction_submission(const PredictFileRequest& request,
+                                 StoredOutput output,
+                                 engine::PredictionJob job) {
+  SubmitOptions options = {.model = request.model,
+                           .priority = request.priority,
+                           .nodes = request.nodes,
+                           .output = std::move(output)};
+  options.record_inputs(std::move(job.inputs), job.blobs);
+  return {std::move(job.specification), std::move(job.blobs), std::move(options)};
+}
 
 /// Reads and shards the input of a job, and prints the warnings about it. `paths` are copies of the
 /// files `stored`, if there are any.
@@ -49,6 +75,7 @@ Submission prepare_prediction(const PredictFileRequest& request,
   const InputArguments arguments = {
       paths, request.items, request.rows, request.output, request.labelled};
   PredictionPlan plan = {embeds ? as_embedder(model) : model, request.batch_rows.value_or(0)};
+  const StoredOutput output = stored_output_of(request, plan.model);
   const model::Signature signature = fetch_signature(link, model, arguments);
   const engine::PredictionInput input = read_input(arguments, plan.model, signature, console);
   plan.labelled = should_score(arguments, input, plan.model);
@@ -57,10 +84,8 @@ Submission prepare_prediction(const PredictFileRequest& request,
   for (const std::string& path : paths) {
     drop_unread_files(stored, console.label_paths(path), path, model, input);
   }
-  SubmitOptions options = {
-      .model = request.model, .priority = request.priority, .nodes = request.nodes};
-  options.record_inputs(std::move(stored), job.blobs);
-  return {std::move(job.specification), std::move(job.blobs), std::move(options)};
+  job.inputs = std::move(stored);
+  return prediction_submission(request, output, std::move(job));
 }
 
 /// Leaves a large stored table to the nodes, and reads any other input here.
@@ -68,16 +93,22 @@ Submission prepare_file_prediction(const PredictFileRequest& request,
                                    const ServedModel& model,
                                    CoordinatorClient& link,
                                    const Console& console) {
-  std::optional<Submission> submission = partitioned_prediction(request, model, link);
-  if (!submission) {
-    std::string path = request.file;
-    with_staged_inputs(
-        {&path}, link, console, [&](const Console& labelled, const std::vector<FileRef>& inputs) {
-          submission =
-              prepare_prediction(request, {path}, inputs, model, /*embeds=*/false, link, labelled);
-        });
+  const StoredOutput output = stored_output_of(request, model);
+  if (std::optional<engine::PredictionJob> job = engine::make_stored_prediction_job(
+          {request.file, output, request.rows.keep, request.rows.reading},
+          {model, request.batch_rows.value_or(0), request.labelled},
+          cluster_resolvers(link, {}))) {
+    reject_item_options(request.items, request.output, model);
+    return prediction_submission(request, output, *std::move(job));
   }
-  return std::move(submission).value();
+  Submission submission;
+  std::string path = request.file;
+  with_staged_inputs(
+      {&path}, link, console, [&](const Console& labelled, const std::vector<FileRef>& inputs) {
+        submission =
+            prepare_prediction(request, {path}, inputs, model, /*embeds=*/false, link, labelled);
+      });
+  return submission;
 }
 
 /// Writes the predictions of the job that has ended. Returns the exit code.
@@ -85,18 +116,13 @@ int save(const PredictFileRequest& request, CoordinatorClient& link, const Conso
   JobOutputRequest output;
   output.format = request.format;
   output.output = request.output;
-  const wire::GetJobResponse job = find_job(link, request.job);
-  if (!job.__isset.output) {  // Otherwise the nodes have applied them.
-    output.top = request.items.top;
-    output.interval = request.rows.interval;
-    output.threshold = request.rows.threshold;
-  }
-  // The job summary replaces the report on the saved file, unless that names a stored version.
-  const bool prints =
-      request.output == "-" || (is_store_path(request.output) && request.format == Format::kText);
-  std::ostringstream discarded;
+  output.top = request.items.top;
+  output.interval = request.rows.interval;
+  output.threshold = request.rows.threshold;
+  std::ostringstream discarded;  // The job summary replaces the report on the saved file.
   const Console quiet{discarded, console.err, console.columns, console.interrupted};
-  return write_predictions(output, job, link, prints ? console : quiet);
+  return write_predictions(
+      output, find_job(link, request.job), link, request.output == "-" ? console : quiet);
 }
 
 /// If a job with this id was already submitted with the same model reference, returns the version
@@ -146,7 +172,9 @@ int follow_and_save(const PredictFileRequest& request,
                         console.err,
                         console.columns,
                         console.interrupted};
-  if (job->status.state == wire::JobState::SUCCEEDED && !request.output.empty()) {
+  if (job->status.prediction.__isset.output) {
+    warn_about_stored_output(request.job, link, console);
+  } else if (job->status.state == wire::JobState::SUCCEEDED && !request.output.empty()) {
     int code = program::kSucceeded;
     const bool is_written = try_write_output([&] { code = save(request, link, console); },
                                              "fetch the predictions with: " + program_name() +
@@ -174,7 +202,9 @@ int follow_and_save(const PredictFileRequest& request,
 }  // namespace
 
 int run(const PredictFileRequest& request, CoordinatorClient& link, const Console& console) {
-  check_prediction_output(request.output);
+  if (!is_store_path(request.output)) {
+    check_prediction_output(request.output);
+  }
   check_job_id(request.job);
   // Pin one version for all rows, even if the alias moves in the meantime.
   const std::optional<std::string> earlier = earlier_version(request, link);
@@ -200,7 +230,7 @@ int run(const PredictFileRequest& request, CoordinatorClient& link, const Consol
   }
   const int code = follow_and_save(request, submission, link, console);
   if (code == program::kSucceeded && request.labelled && !request.rows.threshold.empty() &&
-      !find_job(link, request.job).__isset.output) {
+      !submission.specification.prediction()->source) {
     console.notify(
         "the job's accuracy is that of the model's own decision; to measure --threshold, use the "
         "predict command");

@@ -4,6 +4,7 @@
 #include "client/report/json_output.h"
 #include "client/report/metric_output.h"
 #include "client/report/output_file.h"
+#include "engine/predict/stored_output.h"
 #include "model/exchange/model_format.h"
 
 namespace gradmill::client {
@@ -30,13 +31,7 @@ void check_prediction_output(const std::string& path) {
 }
 
 std::optional<engine::OutputFormat> format_of_path(const std::string& path) {
-  if (table::is_parquet_path(path)) {
-    return engine::OutputFormat::kParquet;
-  }
-  if (path == "-" || path.ends_with(".csv")) {
-    return engine::OutputFormat::kCsv;
-  }
-  return path.ends_with(".npy") ? std::optional(engine::OutputFormat::kNpy) : std::nullopt;
+  return path == "-" ? engine::OutputFormat::kCsv : engine::format_of_file(path);
 }
 
 engine::PredictionWriter::Sink prediction_sink(const std::string& path,

@@ -153,32 +153,4 @@ std::vector<wire::FileInfo> upload_files(CoordinatorClient& link,
   return Uploader(link, files).run(on_progress);
 }
 
-wire::FileInfo commit_blobs(CoordinatorClient& link,
-                            const std::string& name,
-                            const std::vector<BlobRef>& chunks) {
-  wire::CommitFilesRequest batch;
-  batch.call_id = random_id(32);
-  wire::NewFile& file = batch.files.emplace_back();
-  file.name = name;
-  for (const BlobRef& chunk : chunks) {
-    wire::FileExtent& extent = file.extents.emplace_back();
-    extent.chunk = wire::to_wire(chunk);
-    extent.bytes = static_cast<std::int32_t>(chunk.bytes);
-  }
-  for (int attempt = 0; attempt < kCommitAttempts; ++attempt) {
-    const wire::CommitFilesResponse response =
-        link.call(&Service::commitFiles, [&](auto& request) { request = batch; });
-    if (!response.files.empty()) {
-      return response.files.front();
-    }
-    // The database holds a small blob itself, but a chunk must be in the blob store.
-    for (const BlobRef& chunk : chunks) {
-      if (std::ranges::count(response.missing, wire::to_wire(chunk.digest)) > 0) {
-        put_file_chunk(link, std::string(*link.get_blob(chunk).bytes));
-      }
-    }
-  }
-  throw mismatched_response();
-}
-
 }  // namespace gradmill::client

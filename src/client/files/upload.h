@@ -30,9 +30,4 @@ std::vector<wire::FileInfo> upload_files(CoordinatorClient& link,
                                          const std::vector<FileUpload>& files,
                                          const TransferCallback& on_progress = {});
 
-/// Stores a new version of the file `name` whose chunks are blobs that the coordinator already has.
-wire::FileInfo commit_blobs(CoordinatorClient& link,
-                            const std::string& name,
-                            const std::vector<BlobRef>& chunks);
-
 }  // namespace gradmill::client

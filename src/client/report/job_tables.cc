@@ -157,6 +157,7 @@ Properties properties_of(const wire::JobStatus& job) {
     add("accuracy", rows.__isset.accuracy ? error_text(rows.accuracy) : "");
     add("batch size", std::to_string(rows.batch_size));
     add("model", model_text(rows));
+    add("output", rows.output);
   } else {
     const FollowedJob followed{job, {}};
     add("stage", job.state == wire::JobState::SUCCEEDED ? "" : job.stage);

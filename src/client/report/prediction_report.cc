@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
+#include "base/plain_text.h"
 #include "client/report/formatting.h"
 #include "client/report/metric_output.h"
 
@@ -71,7 +72,8 @@ std::string prediction_summary(const wire::JobStatus& job) {
          fmt::format("{:.2f} s", job.seconds) +
          (job.prediction.__isset.accuracy
               ? fmt::format(", accuracy {:.6f}", job.prediction.accuracy)
-              : "");
+              : "") +
+         (job.prediction.__isset.output ? ", saved to " + plain_line(job.prediction.output) : "");
 }
 
 }  // namespace gradmill::client

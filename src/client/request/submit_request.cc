@@ -11,6 +11,7 @@
 #include "client/request/item_options.h"
 #include "client/request/program_name.h"
 #include "client/request/row_options.h"
+#include "client/request/store_path.h"
 #include "client/request/training_options.h"
 #include "protocol/job_specification.h"
 
@@ -70,7 +71,8 @@ std::optional<Request> parse_predict_file(const Words& words) {
       .option("--output",
               "FILE",
               "",
-              "write the predictions to a .csv, .parquet or text file; - prints CSV")
+              "write the predictions to a .csv, .parquet or text file; - prints CSV; the job "
+              "writes store:NAME itself, also with --no-wait")
       .flag("--no-wait", "return after submitting; see " + program_name() + " job follow");
   add_row_options(line);
   add_top_option(line);
@@ -98,7 +100,11 @@ std::optional<Request> parse_predict_file(const Words& words) {
   }
   request.output = arguments->text("--output");
   request.wait = !arguments->flag("--no-wait");
-  check_waiting(*arguments, std::array{"--output"});
+  if (!request.wait && arguments->given("--output") && !is_store_path(request.output)) {
+    throw invalid_input(
+        "--output conflicts with --no-wait, unless it is a stored file such as "
+        "store:predictions.csv");
+  }
   request.rows = read_row_options(*arguments);
   for (const std::string option : {"--interval", "--threshold"}) {
     if (arguments->given(option) && request.output.empty()) {

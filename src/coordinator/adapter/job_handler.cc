@@ -4,7 +4,6 @@
 
 #include "coordinator/service/cleanup.h"
 #include "coordinator/service/status_report.h"
-#include "wire/file_convert.h"
 #include "wire/job_convert.h"
 #include "wire/prediction_convert.h"
 #include "wire/response_budget.h"
@@ -116,9 +115,7 @@ void JobHandler::jobPredictions(wire::JobPredictionsResponse& response,
         wire::rows_max_from(request.rows_max),
         session_.long_poll(request.wait_ms).time()));
     if (request.acknowledge && response.ended && session_.may_own_results()) {
-      coordinator_.results().note_taken(
-          request.job_id,
-          request.__isset.saved_as ? wire::file_ref_from(request.saved_as) : FileRef());
+      coordinator_.results().note_taken(request.job_id);
     }
   });
 }

@@ -12,7 +12,18 @@
 namespace gradmill::coordinator::web {
 namespace {
 
-/// The scheme keeps a caller's name from being taken as a path on this machine.
+std::optional<wire::TableSchema> stored_schema(Coordinator& coordinator, const std::string& job) {
+  const auto planned = coordinator.results().outputs(job).specification;
+  const std::optional<BlobRef> schema =
+      planned->is_training() ? planned->training().table.schema : std::nullopt;
+  if (!schema) {
+    return std::nullopt;
+  }
+  return wire::to_wire(table::decode_schema(*coordinator.blobs().get(*schema).bytes));
+}
+
+}  // namespace
+
 std::string stored_path(const std::string& name) {
   return name.starts_with(kStoreScheme) ? name : std::string(kStoreScheme) + name;
 }
@@ -56,18 +67,6 @@ engine::Resolvers coordinator_resolvers(Call& call, const NodeFilter& nodes) {
   resolvers.limits = {backend.uploads.bytes_max(), kEncodedBytesMax};
   return resolvers;
 }
-
-std::optional<wire::TableSchema> stored_schema(Coordinator& coordinator, const std::string& job) {
-  const auto planned = coordinator.results().outputs(job).specification;
-  const std::optional<BlobRef> schema =
-      planned->is_training() ? planned->training().table.schema : std::nullopt;
-  if (!schema) {
-    return std::nullopt;
-  }
-  return wire::to_wire(table::decode_schema(*coordinator.blobs().get(*schema).bytes));
-}
-
-}  // namespace
 
 wire::JobAccepted submit_training(Call& call, const wire::TrainDataRequest& request) {
   engine::TrainingOptions options = engine::parse_training_options(request.options);

@@ -99,6 +99,8 @@ class JobStore {
   /// Reads what a failed job needs to resume. Returns nullopt if an entry is corrupt and not
   /// recomputable.
   [[nodiscard]] virtual std::optional<SavedWork> saved_work(const std::string& job) = 0;
+  /// Returns the version that a job's StateChanged::file has added, even if it was deleted since.
+  [[nodiscard]] virtual std::optional<FileRef> output_file(const std::string& job) = 0;
   /// Returns up to `limit` finished rounds after round `after`, optionally with per-task timings.
   [[nodiscard]] virtual std::vector<RoundReport> rounds(const std::string& job,
                                                         std::uint32_t after,

@@ -82,6 +82,13 @@ struct ModelAdded {
   Blob file;
 };
 
+/// A stored file that a job has written. Its chunks are already in the store.
+struct OutputFile {
+  std::string name;
+  std::vector<BlobRef> chunks;
+  std::vector<std::shared_ptr<void>> pins{};  ///< Protect the chunks from garbage collection.
+};
+
 /// A job was paused, was resumed (kPending) or has ended. An end deletes its entries, unless it
 /// is resumable.
 struct StateChanged {
@@ -93,12 +100,14 @@ struct StateChanged {
   std::optional<QueryStatistics> statistics{};  ///< Added by the service when a job ends.
   /// The version to register in the same transaction. Added by the service; the store ignores it.
   std::shared_ptr<const ModelAdded> version{};
+  /// The file that gets a version in the same transaction, which also marks the result as taken.
+  /// Added by the service.
+  std::shared_ptr<const OutputFile> file{};
 };
 
 /// A job's result was fetched, so the job is among the first to expire. May be lost in a crash.
 struct ResultTaken {
   std::string job;
-  FileRef saved_as{};  ///< The stored file that has the result; its version is 0 if there is none.
 };
 
 /// A failed job is no longer resumable, and keeps only what any other ended job keeps.
@@ -205,6 +214,11 @@ struct StoredJob {
   std::optional<QueryStatistics> statistics{};
   bool result_taken = false;
   Digest digest{};  ///< See JobAdded.
+
+  /// Returns whether the job has added a version to the file SubmitOptions::output.
+  [[nodiscard]] bool has_written_output() const {
+    return state == JobState::kSucceeded && !options.output.name.empty();
+  }
 };
 
 /// What a failed job needs in order to continue, but keeps only in the store.

@@ -42,7 +42,7 @@ void Coordinator::perform(const StopComputations& action) { computations_.cancel
 
 void Coordinator::perform(Save action) {
   if (auto* const change = std::get_if<StateChanged>(&action.record)) {
-    computations_.attach_version(*change);
+    computations_.attach_result(*change);
     if (has_ended(change->state)) {
       change->statistics = job_recorders_.end(change->job, scheduler_.event_time());
     }
@@ -82,8 +82,8 @@ void Coordinator::perform(const JobEnded& action) {
   task_timer_.forget(action.job);
   calls_.forget(action.job);
   const Job* const job = scheduler_->find(action.job);  // It may have expired already.
-  if (job != nullptr && !models_.registered(*job).empty()) {
-    scheduler_->result_taken(action.job);  // The registry keeps its result.
+  if (job != nullptr && (!models_.registered(*job).empty() || job->has_written_output())) {
+    scheduler_->result_taken(action.job);  // The registry or the file store keeps its result.
   }
   if (scheduler_->unfinished_jobs() == 0) {
     computations_.trim_memory();

@@ -18,6 +18,7 @@
 #include "base/event_log.h"
 #include "base/freed_memory.h"
 #include "coordinator/service/blob_repository.h"
+#include "engine/predict/stored_output.h"
 
 namespace gradmill::coordinator {
 namespace {
@@ -55,9 +56,12 @@ class JobComputations::Pool {
       context_.get_executor()};
 };
 
-JobComputations::JobComputations(SharedScheduler& scheduler, job::BlobLoader load)
+JobComputations::JobComputations(SharedScheduler& scheduler,
+                                 job::BlobLoader load,
+                                 engine::BlobSink store)
     : scheduler_(scheduler),
       load_(std::move(load)),
+      store_(std::move(store)),
       pool_(std::make_unique<Pool>(
           std::clamp(std::thread::hardware_concurrency(), kComputeThreadsMin, kComputeThreadsMax))),
       data_pool_(std::make_unique<Pool>(kDataThreads)) {}
@@ -98,6 +102,8 @@ void JobComputations::finalize(const Job& job) {
   const std::stop_token token = finalizations_[job.id].stop.get_token();
   if (job.definition.specification->is_training()) {
     pool_->post([this, token, job] { assemble(job, token); });
+  } else if (!job.options.output.name.empty()) {
+    data_pool_->post([this, token, job] { write_output(job, token); });
   } else {
     pool_->post([this, token, id = job.id] {
       report(token, [&](TimePoint now) { return scheduler_->finalized(id, now); });
@@ -125,14 +131,52 @@ void JobComputations::assemble(const Job& job, const std::stop_token& token) try
   report(token, [&](TimePoint now) { return scheduler_->fail(job.id, why, now); });
 }
 
-void JobComputations::attach_version(StateChanged& change) {
+void JobComputations::write_output(const Job& job, const std::stop_token& token) try {
+  run_with_retries(job.id, token, [&] {
+    const JobSpecification& specification = *job.definition.specification;
+    const auto file = std::make_shared<OutputFile>(OutputFile{job.options.output.name, {}});
+    std::optional<job::Commit> last;
+    if (specification.prediction()->source) {  // The nodes have written it.
+      const Blob written = load_(job.durable.outputs.at(job::kFileOutput));
+      file->chunks = engine::PredictionFile::decode(*written.bytes).chunks;
+    } else {
+      const auto keep = [&](std::string bytes) {
+        const Blob chunk = make_blob(std::move(bytes));
+        file->pins.push_back(store_(chunk));
+        return chunk.ref;
+      };
+      const engine::PredictionFile written = engine::write_stored_output(
+          specification, job.durable, job.options.output, load_, keep, token);
+      file->chunks = written.chunks;
+      last = job::Commit{.summary = job.durable.summary,
+                         .outputs = {{job::kFileOutput, make_blob(written.encode())}}};
+    }
+    report(token, [&](TimePoint now) {
+      finalizations_.at(job.id).file = file;
+      return scheduler_->finalized(job.id, now, last);
+    });
+  });
+} catch (const std::exception& error) {
+  EndReason why = {"internal", "the output cannot be written: " + message_for_peers()};
+  // Any other failure can be resumed, which keeps the predictions.
+  if (const auto* const known = dynamic_cast<const Error*>(&error);
+      known != nullptr && known->diagnostic().code == "unusable_rows") {
+    why = {kInvalidInputReason, encode_diagnostic(known->diagnostic())};
+  }
+  report(token, [&](TimePoint now) { return scheduler_->fail(job.id, why, now); });
+}
+
+void JobComputations::attach_result(StateChanged& change) {
   const auto entry = finalizations_.extract(change.job);
   if (!entry) {
     return;
   }
   entry.mapped().stop.request_stop();
-  if (std::optional<ModelAdded>& added = entry.mapped().version;
-      added && change.state == JobState::kSucceeded) {
+  if (change.state != JobState::kSucceeded) {
+    return;
+  }
+  change.file = entry.mapped().file;
+  if (std::optional<ModelAdded>& added = entry.mapped().version) {
     added->version.created_ms = change.ended_ms;  // The registry finds a job's version by it.
     change.version = std::make_shared<const ModelAdded>(*std::move(added));
   }

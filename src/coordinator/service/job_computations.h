@@ -1,5 +1,5 @@
-// The work that the coordinator itself does for jobs: reading, aggregation, validation and
-// assembly.
+// The work that the coordinator itself does for jobs: reading, aggregation, validation,
+// assembly, and writing predictions.
 #pragma once
 
 #include <functional>
@@ -11,6 +11,7 @@
 
 #include "coordinator/service/model_building.h"
 #include "coordinator/service/shared_scheduler.h"
+#include "engine/pipeline/preparer.h"
 
 namespace gradmill::coordinator {
 
@@ -21,7 +22,7 @@ namespace gradmill::coordinator {
 class JobComputations {
  public:
   /// Starts the threads. `scheduler` must outlive this object.
-  JobComputations(SharedScheduler& scheduler, job::BlobLoader load);
+  JobComputations(SharedScheduler& scheduler, job::BlobLoader load, engine::BlobSink store);
   JobComputations(const JobComputations&) = delete;
   JobComputations& operator=(const JobComputations&) = delete;
   ~JobComputations();
@@ -33,10 +34,12 @@ class JobComputations {
   /// Interrupts a run's computations and discards their results.
   void cancel(RunId id);
 
-  /// Assembles the job's model, if it has one, and then calls Scheduler::finalized().
+  /// Assembles the job's model or writes its stored output, if it has one, and then calls
+  /// Scheduler::finalized().
   void finalize(const Job& job);
-  /// Ends a job's finalization, and attaches the model version if `change` records the success.
-  void attach_version(StateChanged& change);
+  /// Ends a job's finalization, and attaches the model version or the stored output if `change`
+  /// records the success.
+  void attach_result(StateChanged& change);
 
   /// Returns the error after which a computation of the job is being retried, if any.
   [[nodiscard]] std::optional<std::string> obstacle(const std::string& job) const;
@@ -52,9 +55,11 @@ class JobComputations {
   struct Finalization {
     std::stop_source stop;
     std::optional<ModelAdded> version;
+    std::shared_ptr<const OutputFile> file;
   };
 
   void assemble(const Job& job, const std::stop_token& token);
+  void write_output(const Job& job, const std::stop_token& token);
   /// Calls `work` until it no longer throws Error(kUnavailable) or lacks disk space, or `token`
   /// requests a stop. Fails the job after InputLost; other exceptions propagate.
   void run_with_retries(const std::string& id,
@@ -65,6 +70,7 @@ class JobComputations {
 
   SharedScheduler& scheduler_;
   const job::BlobLoader load_;
+  const engine::BlobSink store_;
   std::map<RunId, std::stop_source> runs_;
   std::map<std::string, Finalization> finalizations_;                       // By job.
   std::multimap<std::string, std::weak_ptr<const std::string>> obstacles_;  // By job.

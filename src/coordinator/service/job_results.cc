@@ -107,13 +107,13 @@ void JobResults::note_taken(const BlobRef& ref) {
   }
 }
 
-void JobResults::note_taken(const std::string& job, const FileRef& saved_as) {
+void JobResults::note_taken(const std::string& job) {
   const std::unique_lock lock = scheduler_.lock();
-  mark_fetched({job, saved_as});
+  mark_fetched({job});
 }
 
 void JobResults::mark_fetched(const ResultTaken& taken) {
-  if (scheduler_->result_taken(taken.job) || taken.saved_as.version > 0) {
+  if (scheduler_->result_taken(taken.job)) {
     journal_.add(0, taken);
   }
 }

@@ -43,9 +43,8 @@ class JobResults {
   [[nodiscard]] bool is_result(const BlobRef& ref);
   /// Records a complete download. An ended job with this result is among the first to expire.
   void note_taken(const BlobRef& ref);
-  /// Records that all of a job's predictions were fetched, with the same effect. `saved_as` is the
-  /// stored file to which they were written, if any.
-  void note_taken(const std::string& job, const FileRef& saved_as = {});
+  /// Records that all of a job's predictions were fetched, with the same effect.
+  void note_taken(const std::string& job);
 
  private:
   /// Requires the scheduler's lock.

@@ -42,6 +42,13 @@ std::map<std::string, std::string> canonical_addresses(const Scheduler& schedule
   return addresses;
 }
 
+/// Adds the version of a job's stored output, which only the store knows.
+void report_output(JobStore& store, wire::JobStatus& status) {
+  if (const std::optional<FileRef> file = store.output_file(status.job_id)) {
+    status.prediction.__set_output(std::string(kStoreScheme) + file->text());
+  }
+}
+
 void check_resumable(const Job& job) {
   if (!job.end.resumable) {
     throw invalid_input(fmt::format(
@@ -61,6 +68,7 @@ wire::JobStatus JobService::follow(const JobQuery& query, std::chrono::milliseco
   wire::ResponseBudget budget;
   std::vector<RoundReport> rounds;
   std::uint32_t stored = 0;
+  bool has_output = false;
   std::map<std::string, std::string> canonical;
   {
     std::unique_lock lock = scheduler_.lock();
@@ -74,6 +82,7 @@ wire::JobStatus JobService::follow(const JobQuery& query, std::chrono::milliseco
     scheduler_.check_running();
     const Job& job = scheduler_.job_at(query.job);
     status = status_of(job, query.with_tasks, budget);
+    has_output = job.has_written_output();
     if (query.with_tasks) {
       canonical = canonical_addresses(*scheduler_, job);
     }
@@ -84,6 +93,9 @@ wire::JobStatus JobService::follow(const JobQuery& query, std::chrono::milliseco
       const auto first = job.rounds.begin() + query.rounds_known;
       rounds.assign(first, first + due);
     }
+  }
+  if (has_output) {
+    report_output(store_, status);
   }
   if (stored > 0) {
     rounds = store_.rounds(query.job, query.rounds_known, stored, query.with_tasks);
@@ -249,6 +261,7 @@ wire::GetJobResponse JobService::details(const std::string& id) {
   wire::GetJobResponse details;
   wire::ResponseBudget budget;
   std::shared_ptr<const JobSpecification> specification;
+  bool has_output = false;
   {
     const std::unique_lock lock = scheduler_.lock();
     const Job& job = scheduler_.job_at(id);
@@ -265,6 +278,10 @@ wire::GetJobResponse JobService::details(const std::string& id) {
       details.__set_output(wire::to_wire(job.durable.outputs.at(job::kFileOutput)));
     }
     specification = job.definition.specification;
+    has_output = job.has_written_output();
+  }
+  if (has_output) {
+    report_output(store_, details.status);
   }
   details.specification = encode_specification(*specification);
   // The largest specifications leave no space for the tallies of thousands of nodes.

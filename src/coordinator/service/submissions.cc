@@ -8,6 +8,7 @@
 
 #include "base/error.h"
 #include "coordinator/service/job_intake.h"
+#include "engine/predict/stored_output.h"
 #include "model/evaluation/trained_model.h"
 #include "protocol/model_name.h"
 #include "protocol/node_status.h"
@@ -29,11 +30,34 @@ void check_submit_options(const SubmitOptions& options, const JobSpecification& 
   if (specification.network() != nullptr && !options.model.empty()) {
     throw invalid_input("a network job cannot register a model");
   }
+  if (options.output != StoredOutput()) {
+    require_input(specification.prediction() != nullptr,
+                  "only a prediction job writes a stored file");
+    engine::check_stored_output(options.output, specification.prediction()->model);
+  }
   if (!is_valid(options.priority)) {
     throw invalid_input(
         fmt::format("the priority must be from -{0} to {0} and the weight from 1 to {1}",
                     kPriorityMax,
                     kWeightMax));
+  }
+}
+
+/// Rejects an output that could not be written before the rows are predicted, instead of
+/// afterwards.
+void check_output_support(const StoredOutput& output,
+                          const PredictionPlan& plan,
+                          BlobRepository& blobs) {
+  if (output.interval) {
+    static_cast<void>(evaluation::PredictionIntervals(
+        formats::decode_model(blobs.get(plan.model.file).bytes, "the model"), *output.interval));
+  }
+  try {
+    if (!plan.source && table::is_parquet_path(output.name)) {
+      table::check_parquet_support();
+    }
+  } catch (const Error& error) {
+    throw with_context("the coordinator cannot write the output", error);
   }
 }
 
@@ -116,7 +140,7 @@ bool has_options(const Job& job, const SubmitOptions& options) {
   const bool has_model =
       job.definition.specification->prediction() != nullptr || job.options.model == options.model;
   return has_model && job.options.priority == options.priority &&
-         job.options.nodes == options.nodes;
+         job.options.nodes == options.nodes && job.options.output == options.output;
 }
 
 }  // namespace
@@ -163,6 +187,9 @@ std::vector<Digest> Submissions::submit(const std::string& id,
   SharedScheduler::Lock lock;
   try {
     JobAdded submission = admit(id, shared);
+    if (const PredictionPlan* const plan = specification.prediction()) {
+      check_output_support(options.output, *plan, blobs_);
+    }
     submission.options = options;
     if (options.more_inputs) {
       submission.options.more_input_count =
@@ -214,8 +241,8 @@ bool Submissions::has_job(const std::string& id,
   }
   if (job != nullptr && !has_options(*job, options)) {
     throw invalid_input(
-        fmt::format("job '{}' already exists with a different --model, --node, --priority or "
-                    "--share; use another --id",
+        fmt::format("job '{}' already exists with a different --model, --node, --priority, "
+                    "--share or stored output; use another --id",
                     id));
   }
   return job != nullptr;

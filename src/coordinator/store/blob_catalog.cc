@@ -71,6 +71,17 @@ BlobPin BlobCatalog::put_object(const Blob& content) try {
   rethrow_failed_write();
 }
 
+void BlobCatalog::make_object(const BlobRef& ref, Reserve reserve) try {
+  if (ref.bytes > kInlineBlobBytes) {
+    return;
+  }
+  if (const std::optional<Blob> found = read(ref.digest.hex())) {  // Else it logs the corruption.
+    upload({&*found, 1}, reserve);
+  }
+} catch (const Error&) {
+  rethrow_failed_write();
+}
+
 void BlobCatalog::check_space() try {
   static_cast<void>(disks_->claim({}, Reserve::kLeave));
 } catch (const Error&) {

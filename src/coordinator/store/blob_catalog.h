@@ -49,6 +49,8 @@ class BlobCatalog {
   [[nodiscard]] BlobPin put(std::span<const Blob> blobs);
   /// Like put(), but uses the object store even for a small blob.
   [[nodiscard]] BlobPin put_object(const Blob& content);
+  /// Makes a stored, pinned blob an object if it is inline, so that it can be a chunk of a file.
+  void make_object(const BlobRef& ref, Reserve reserve);
   /// Returns the key of a blob if it is stored as an object and has the expected size.
   [[nodiscard]] static std::optional<std::string> find_object(SqlConnection& sql,
                                                               const BlobRef& ref);

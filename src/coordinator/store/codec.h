@@ -22,7 +22,7 @@ struct JobProgress {
   NodeTallies tallies;
   std::optional<QueryStatistics> statistics;
   bool result_taken = false;
-  FileRef saved_as{};  ///< The last stored file to which the result was written; see ResultTaken.
+  FileRef saved_as{};  ///< The version of StateChanged::file; its number is 0 if there is none.
 };
 
 /// The JSON format of T, which must be one of the types that sql/schema.h lists.

@@ -33,6 +33,13 @@ auto as_tuple(MaybeConst<DurationStatistics> auto& time) {
   return std::tie(time.mean, time.sd, time.p50, time.p90, time.p95, time.p99);
 }
 
+void visit_fields(MaybeConst<StoredOutput> auto& output, const auto& field) {
+  field("name", output.name);
+  field("top", output.top);
+  field("interval", output.interval);
+  field("threshold", output.threshold);
+}
+
 void visit_fields(MaybeConst<QueryStatistics> auto& statistics, const auto& field) {
   field("queries", statistics.queries);
   field("rows", statistics.rows);
@@ -154,6 +161,7 @@ void visit_fields(MaybeConst<JobAdded> auto& job, const auto& field) {
   field("more_input_count", job.options.more_input_count);
   field("nodes", job.options.nodes);
   field("created_by", job.options.created_by);
+  field("output", job.options.output);
 }
 
 void visit_fields(MaybeConst<StoredNode> auto& node, const auto& field) {

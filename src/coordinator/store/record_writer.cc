@@ -10,6 +10,7 @@
 #include "coordinator/store/codec.h"
 #include "coordinator/store/folded_commits.h"
 #include "coordinator/store/job_data.h"
+#include "coordinator/store/sql_stores.h"
 
 namespace gradmill::coordinator::storage {
 namespace {
@@ -143,25 +144,26 @@ class RecordWriter {
 
   // Records that change an existing job.
 
-  static void update(JobUpdate& job, const ResultTaken& record) {
+  static void update(JobUpdate& job, const ResultTaken& /*record*/) {
     job.progress.result_taken = true;
-    if (record.saved_as.version > 0) {
-      job.progress.saved_as = record.saved_as;
-    }
   }
 
   static void update(JobUpdate& job, const JobLogged& record) {
     job.events[static_cast<std::int64_t>(record.event.sequence)] = serialize(record.event);
   }
 
-  static void update(JobUpdate& job, const StateChanged& record) {
+  void update(JobUpdate& job, const StateChanged& record) {
     JobProgress& progress = job.progress;
     progress.state = record.state;
     progress.end = record.end;
     progress.ended_ms = record.ended_ms;
     progress.tallies = record.tallies;
     progress.statistics = record.statistics;
-    progress.result_taken = progress.result_taken && has_ended(record.state);
+    progress.result_taken =
+        record.file != nullptr || (progress.result_taken && has_ended(record.state));
+    if (record.file != nullptr && progress.saved_as.version == 0) {  // Else the batch is repeated.
+      progress.saved_as = add_file_version(sql_, record.file->name, record.file->chunks);
+    }
     job.ends = has_ended(record.state) && !record.end.resumable;
   }
 
@@ -277,16 +279,22 @@ void commit_records(BlobCatalog& catalog, std::span<const Record> records) {
     catalog.check_space();  // A job's history grows even without new blobs.
   }
   const FoldedCommits commits = fold_commits(records);
+  const Reserve reserve = cancels ? Reserve::kUse : Reserve::kLeave;
   std::vector<Blob> blobs = commits.blobs;
   for (const Record& record : records) {
     if (const auto* const added = std::get_if<ModelAdded>(&record)) {
       blobs.push_back(added->file);
+    } else if (const auto* const change = std::get_if<StateChanged>(&record);
+               change != nullptr && change->file != nullptr) {
+      for (const BlobRef& chunk : change->file->chunks) {
+        catalog.make_object(chunk, reserve);
+      }
     }
   }
   catalog.commit(
       blobs,
       [&](SqlConnection& sql) { return RecordWriter(sql, commits).write(records); },
-      cancels ? Reserve::kUse : Reserve::kLeave);
+      reserve);
 }
 
 }  // namespace gradmill::coordinator::storage

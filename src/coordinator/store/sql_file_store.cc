@@ -331,6 +331,16 @@ class SqlFileStore final : public FileStore {
 
 }  // namespace
 
+FileRef add_file_version(SqlConnection& sql,
+                         const std::string& name,
+                         std::span<const BlobRef> chunks) {
+  FileManifest file = {{.name = name}, {}};
+  for (const BlobRef& chunk : chunks) {
+    file.extents.push_back({chunk, 0, chunk.bytes});
+  }
+  return insert_versions(sql, {&file, 1}).front().ref();
+}
+
 std::unique_ptr<FileStore> make_file_store(const Backend& backend, const StoreLocation& location) {
   return std::make_unique<SqlFileStore>(backend, location);
 }

@@ -51,6 +51,12 @@ class SqlJobStore final : public JobStore {
     return load_saved_work(backend_, job);
   }
 
+  [[nodiscard]] std::optional<FileRef> output_file(const std::string& job) override {
+    const std::optional<std::string> text = schema::kProgress.get(*database_.reader(), job);
+    const FileRef file = text ? deserialize<JobProgress>(*text).saved_as : FileRef();
+    return file.version > 0 ? std::optional(file) : std::nullopt;
+  }
+
   [[nodiscard]] std::vector<RoundReport> rounds(const std::string& job,
                                                 std::uint32_t after,
                                                 std::uint32_t limit,

@@ -16,6 +16,11 @@ namespace gradmill::coordinator::storage {
 [[nodiscard]] std::unique_ptr<FileStore> make_file_store(const Backend& backend,
                                                          const StoreLocation& location);
 
+/// Adds a version with the content of `chunks`, which must be objects, in a write transaction.
+[[nodiscard]] FileRef add_file_version(SqlConnection& sql,
+                                       const std::string& name,
+                                       std::span<const BlobRef> chunks);
+
 /// Implements Store::authority().
 [[nodiscard]] std::string find_or_store_authority(const Backend& backend,
                                                   const std::string& candidate);

@@ -25,9 +25,6 @@ auto as_tuple(MaybeConst<PredictionSource> auto& source) {
                   source.is_parquet,
                   source.threshold);
 }
-auto as_tuple(MaybeConst<PredictionFile> auto& file) {
-  return std::tie(file.chunks, file.is_parquet, file.errors, file.warnings);
-}
 
 namespace {
 
@@ -227,23 +224,12 @@ std::string write_parquet_stage(const job::StageInput& task) {
   return file;
 }
 
-/// Concatenates the outputs of the last tasks, and returns the chunks of the file.
-std::vector<BlobRef> join_output(const std::vector<BlobRef>& parts,
-                                 const TypedColumns& columns,
-                                 bool is_parquet,
-                                 StageRunner& runner) {
-  std::vector<BlobRef> chunks;
-  std::string chunk;
-  const auto write = [&](std::string_view bytes) {
-    while (!bytes.empty()) {
-      if (chunk.size() == kFileChunkBytesMax) {
-        chunks.push_back(runner.keep(std::exchange(chunk, {})));
-      }
-      const std::string_view fitting = bytes.substr(0, kFileChunkBytesMax - chunk.size());
-      chunk += fitting;
-      bytes.remove_prefix(fitting.size());
-    }
-  };
+/// Concatenates the outputs of the last tasks.
+void join_output(const std::vector<BlobRef>& parts,
+                 const TypedColumns& columns,
+                 bool is_parquet,
+                 StageRunner& runner,
+                 const PredictionWriter::Sink& write) {
   if (is_parquet) {
     std::vector<Blob> loaded;
     std::vector<std::string_view> files;
@@ -259,8 +245,6 @@ std::vector<BlobRef> join_output(const std::vector<BlobRef>& parts,
       write(rows_with_columns(runner.load(part), columns));
     }
   }
-  chunks.push_back(runner.keep(std::move(chunk)));
-  return chunks;
 }
 
 StageCall predict_call(PredictRequest request, const Partition& partition, const BlobRef& model) {
@@ -311,10 +295,6 @@ PredictionSource PredictionSource::decode(std::string_view bytes) {
   source.input = Manifest::decode(reader.rest);
   BinaryReader::require(source.input.images.empty());
   return source;
-}
-
-PredictionFile PredictionFile::decode(std::string_view bytes) {
-  return decode_binary<PredictionFile>(bytes);
 }
 
 PredictionJob make_partitioned_prediction_job(const PredictionSource& source, PredictionPlan plan) {
@@ -377,10 +357,12 @@ void predict_partitions(const PredictionPlan& plan, StageRunner& runner, job::Wo
     parts = runner.run(std::move(calls));
   }
   step.commit.outputs[job::kFileOutput] = make_blob(runner.once([&] {
-    PredictionFile file = {join_output(parts, all.columns, source.is_parquet, runner),
-                           source.is_parquet,
-                           all.errors,
-                           condense(all.warnings)};
+    const auto keep = [&](std::string chunk) { return runner.keep(std::move(chunk)); };
+    const auto join = [&](const PredictionWriter::Sink& write) {
+      join_output(parts, all.columns, source.is_parquet, runner, write);
+    };
+    PredictionFile file = {
+        write_chunks(keep, join), source.is_parquet, all.errors, condense(all.warnings)};
     if (all.errors > 0) {
       file.warnings.push_back(
           {.code = "unusable_rows",
@@ -389,7 +371,7 @@ void predict_partitions(const PredictionPlan& plan, StageRunner& runner, job::Wo
                                   all.rows,
                                   all.first_error)});
     }
-    return encode_binary(file);
+    return file.encode();
   }));
   step.outcome = job::prediction_outcome(plan, summary);
 }

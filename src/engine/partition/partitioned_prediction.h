@@ -4,6 +4,7 @@
 #include "engine/partition/stage_runner.h"
 #include "engine/predict/class_decision.h"
 #include "engine/predict/prediction_job.h"
+#include "engine/predict/stored_output.h"
 #include "engine/read/manifest.h"
 
 namespace gradmill::engine {
@@ -21,17 +22,6 @@ struct PredictionSource {
   [[nodiscard]] std::string encode() const;
   /// Safe for untrusted bytes. Throws Error(kInvalidInput).
   [[nodiscard]] static PredictionSource decode(std::string_view bytes);
-};
-
-/// The content of a job's output job::kFileOutput.
-struct PredictionFile {
-  std::vector<BlobRef> chunks;  ///< Further outputs of the job, each fit for the file store.
-  bool is_parquet = false;
-  std::uint64_t errors = 0;  ///< The rows without a prediction.
-  Diagnostics warnings;
-
-  /// Safe for untrusted bytes. Throws Error(kInvalidInput).
-  [[nodiscard]] static PredictionFile decode(std::string_view bytes);
 };
 
 /// Creates the job for a model without a backbone. Throws Error(kInvalidInput) for an invalid plan.

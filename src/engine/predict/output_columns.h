@@ -58,6 +58,8 @@ struct OutputOptions {
   /// For kCsv and kParquet: writes only the rows, as CSV, to be joined with other parts.
   bool is_part = false;
   bool is_for_terminal = false;  ///< For kText: aligns the columns and rounds the numbers.
+  /// Whether any row has an error, if that is known. kCsv and kParquet then hold back no rows.
+  std::optional<bool> has_errors{};
 
   /// Returns how many class probabilities CSV, Parquet and JSON list.
   [[nodiscard]] std::size_t listed_classes(const PredictionLayout& layout) const {

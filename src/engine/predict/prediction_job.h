@@ -6,6 +6,7 @@
 
 #include "base/diagnostic.h"
 #include "engine/predict/prediction_input.h"
+#include "protocol/file_name.h"
 #include "protocol/job_specification.h"
 
 namespace gradmill::engine {
@@ -14,7 +15,8 @@ struct PredictionJob {
   JobSpecification specification;
   /// The serialised input shards, which the job specification refers to by digest.
   std::vector<Blob> blobs;
-  Diagnostics warnings;  ///< One-line warnings about the input data.
+  Diagnostics warnings;           ///< One-line warnings about the input data.
+  std::vector<FileRef> inputs{};  ///< The stored files that the nodes read, if any.
 };
 
 /// Encodes and shards `input` into a job that predicts every row, and that stores the row details.

@@ -97,7 +97,8 @@ void PredictionWriter::write(const PredictionsView& predictions,
                                  options_.details.error(rows_, *error));
     }
   }
-  if ((is(OutputFormat::kCsv) || is(OutputFormat::kParquet)) && !options_.has_names) {
+  if ((is(OutputFormat::kCsv) || is(OutputFormat::kParquet)) && !options_.has_names &&
+      !options_.has_errors.has_value()) {
     deferred_.classes += predictions.classes;
     deferred_.values += predictions.values;
   } else {
@@ -163,7 +164,8 @@ void PredictionWriter::start() {
 }
 
 void PredictionWriter::start_table() {
-  columns_ = output_columns(names_, options_, options_.has_names || errors_ > 0);
+  columns_ = output_columns(
+      names_, options_, options_.has_names || options_.has_errors.value_or(errors_ > 0));
   for (const std::string& label : names_.labels) {
     labels_.push_back(escaped(label));
   }

@@ -20,7 +20,7 @@ namespace gradmill::engine {
 ///
 /// Nothing is written before the first row, so a command that fails earlier leaves no output. CSV
 /// and Parquet for rows without names wait for finish(), because only errors add the column
-/// `error`.
+/// `error`, unless the options say whether there are any.
 class PredictionWriter {
  public:
   using Sink = std::function<void(std::string_view bytes)>;

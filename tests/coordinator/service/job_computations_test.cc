@@ -77,7 +77,7 @@ class JobComputationsTest : public testing::Test {
                                return std::make_unique<SingleComputation>(body_);
                              },
                              [this](Actions actions) { perform(std::move(actions)); }};
-  JobComputations computations_{scheduler_, {}};
+  JobComputations computations_{scheduler_, {}, {}};
 };
 
 TEST_F(JobComputationsTest, RetriesWhileTheStoreIsUnavailable) {

@@ -73,6 +73,9 @@ class MemoryStore final : public JobStore {
   [[nodiscard]] std::vector<Digest> missing_blobs(std::span<const BlobRef> refs) override;
   [[nodiscard]] std::optional<Blob> read_blob(const BlobRef& ref, BlobCache* cache) override;
   [[nodiscard]] std::optional<SavedWork> saved_work(const std::string& job) override;
+  [[nodiscard]] std::optional<FileRef> output_file(const std::string& /*job*/) override {
+    return {};
+  }
   [[nodiscard]] std::vector<RoundReport> rounds(const std::string& job,
                                                 std::uint32_t after,
                                                 std::uint32_t limit,

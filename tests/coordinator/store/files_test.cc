@@ -139,6 +139,25 @@ TEST_P(StoreContract, OnlyFinishedJobsLoseTheDataOfADeletedFile) {
   }
 }
 
+TEST_P(StoreContract, AJobWritesOneVersionOfItsOutputWithItsSuccess) {
+  std::ignore = leader_->upload("scores.csv", "earlier");
+  const std::vector chunks = {large_blob(1), make_blob("stored inline")};
+  StateChanged success = ended("job");
+  success.file = std::make_shared<OutputFile>(
+      OutputFile{"scores.csv", {chunks[0].ref, chunks[1].ref}, {jobs().put_blobs(chunks)}});
+  commit({predicting("job")});
+  EXPECT_EQ(jobs().output_file("job"), std::nullopt);
+  commit({success});
+  commit({success});  // As after a commit whose outcome was unknown.
+  success.file.reset();
+  EXPECT_TRUE(restart().jobs.at(0).result_taken);
+  EXPECT_EQ(jobs().output_file("job"), (FileRef{"scores.csv", 2}));
+  commit({JobRemoved{"job"}});
+  jobs().collect_garbage();
+  EXPECT_THAT(leader_->files->versions("scores.csv", 9, 9), SizeIs(2));
+  EXPECT_TRUE(leader_->download({"scores.csv"}) == std::string(*chunks[0].bytes) + "stored inline");
+}
+
 TEST_P(StoreContract, FileCommitsAreValidated) {
   const Blob chunk = make_blob("onetwo");
   leader_->files->stage_chunk(chunk);

@@ -6,9 +6,11 @@
 #include "coordinator/api/training.h"
 #include "coordinator/service/file_report.h"
 #include "coordinator/service/file_stream.h"
+#include "engine/pipeline/stored_prediction.h"
 #include "engine/plan/folds.h"
 #include "engine/plan/training_job.h"
 #include "engine/predict/prediction_job.h"
+#include "engine/predict/stored_output.h"
 #include "rest/embedded.h"
 #include "wire/diagnostic_convert.h"
 #include "wire/prediction_convert.h"
@@ -125,6 +127,20 @@ std::string reference_for(const Call& call, const wire::PredictDataRequest& requ
   return request.model;
 }
 
+StoredOutput requested_output(const wire::PredictDataRequest& request, const ServedModel& model) {
+  StoredOutput output = {"",
+                         wire::unsigned_from<std::uint32_t>(request.top, "'top'"),
+                         request.__isset.interval ? std::optional(request.interval) : std::nullopt,
+                         request.threshold};
+  if (request.output.empty()) {
+    require_input(output == StoredOutput(), "'threshold', 'interval' and 'top' require 'output'");
+  } else {
+    output.name = engine::stored_output_name(request.output);
+    engine::check_stored_output(output, model);
+  }
+  return output;
+}
+
 wire::JobAccepted predict_data(Call& call, const wire::PredictDataRequest& request) {
   Uploads& uploads = call.backend.uploads;
   const std::string reference = reference_for(call, request);
@@ -140,29 +156,43 @@ wire::JobAccepted predict_data(Call& call, const wire::PredictDataRequest& reque
   }
   Submission submission = submission_of(request, call.principal.user);
   call.subject = submission.id;
+  submission.options.output = requested_output(request, plan.model);
+  require_input(request.keep.empty() ||
+                    (limit == 0 &&
+                     engine::reads_table_rows(plan.model, parse_store_path(request.data_id).name)),
+                "'keep' applies only to table rows");
 
-  const bool takes_images = model->item_columns.holds_images;
-  const FileManifest file = takes_images ? FileManifest() : uploads.open(request.data_id);
-  Uploads::Reservation reservation(uploads, call.caller(), uploads.bytes_to_reserve(file));
-  submission.reservation = &reservation;
-  engine::PredictionJob job;
-  if (takes_images) {
-    std::vector<FileRef> images;
-    job = engine::make_prediction_job(
-        stored_images(call.backend.files, request.data_id, limit, &images), signature, plan);
-    submission.options.record_inputs(std::move(images), job.blobs);
-  } else {
-    submission.options.inputs = {file.info.ref()};
-    engine::PredictionInput input =
-        stored_input(uploads, file, *model->served, signature, {}, limit);
-    input.warnings = input.all_warnings();
+  std::optional<Uploads::Reservation> reservation;
+  std::optional<engine::PredictionJob> job =
+      engine::make_stored_prediction_job({.path = stored_path(request.data_id),
+                                          .output = submission.options.output,
+                                          .keep = request.keep,
+                                          .allows_small_input = request.data_id.ends_with('/')},
+                                         plan,
+                                         coordinator_resolvers(call, {}));
+  if (!job) {
+    const bool takes_images = model->item_columns.holds_images;
+    const FileManifest file = takes_images ? FileManifest() : uploads.open(request.data_id);
+    submission.reservation =
+        &reservation.emplace(uploads, call.caller(), uploads.bytes_to_reserve(file));
+    std::vector<FileRef> inputs;
+    engine::PredictionInput input;
+    if (takes_images) {
+      input = stored_images(call.backend.files, request.data_id, limit, &inputs);
+    } else {
+      inputs = {file.info.ref()};
+      input = stored_input(uploads, file, plan.model, signature, request.keep, limit);
+      input.warnings = input.all_warnings();
+    }
     job = engine::make_prediction_job(input, signature, plan);
+    job->inputs = std::move(inputs);
   }
-  submit_job(call.backend.coordinator, submission, job.specification, job.blobs);
+  submission.options.record_inputs(job->inputs, job->blobs);
+  submit_job(call.backend.coordinator, submission, job->specification, job->blobs);
   wire::JobAccepted accepted;
   accepted.job_id = submission.id;
   Diagnostics warnings = call.backend.models.warnings_on(reference, *model);
-  warnings.insert(warnings.end(), job.warnings.begin(), job.warnings.end());
+  warnings.insert(warnings.end(), job->warnings.begin(), job->warnings.end());
   accepted.warnings = wire::to_wire(warnings);
   return accepted;
 }

@@ -150,7 +150,7 @@ http::Response download_job_output(Call& call, const wire::GetJobRequest& reques
   }
   require_input(job.status.state == wire::JobState::SUCCEEDED,
                 "job '" + id + "' did not predict all rows; request its /predictions instead");
-  if (!job.__isset.output) {
+  if (!wire::prediction_plan_of(job).source) {
     return attach(".csv", predictions_csv(call, job));
   }
   const auto file = engine::PredictionFile::decode(
