@@ -147,10 +147,11 @@ struct PutBlobResponse {
 /** Downloads one chunk of a blob. */
 struct GetBlobRequest {
   1: BlobRef blob,   // The blob to download.
-  2: i64 offset,     // Byte offset to read from. Reading at the end of a job's weights acknowledges
-                     // that the caller has saved them.
+  2: i64 offset,     // Byte offset to read from.
   3: i32 bytes_max,  // Maximum number of bytes to return, at most 4 MiB.
-  4: Fence fence     // Used only in requests to nodes.
+  4: Fence fence,    // Used only in requests to nodes.
+  5: string job_id   // With `offset` at the end of the blob, acknowledges that the caller has saved
+                     // this job's result.
 }
 
 struct GetBlobResponse {

@@ -468,6 +468,8 @@ struct CollectGarbageRequest {
   1: bool dry_run,          // Report what would be removed without removing it.
   2: i32 keep_jobs = -1,    // Number of ended jobs to keep; -1 uses the coordinator's setting.
   3: i64 keep_for_ms = -1,  // Keep ended jobs younger than this; -1 uses the coordinator's setting.
+  6: optional i64 discard_unfetched_ms,  // Also remove the jobs whose results have been unfetched
+                            // for this long. The two limits above spare recent unfetched results.
   5: i32 keep_versions,     // Keep this many newest versions of each model and stored file, and
                             // all versions that have an alias; 0 keeps everything.
   4: common.CallId call_id  // Idempotency key. Once a call has removed jobs, retries remove only
@@ -479,6 +481,8 @@ struct CollectGarbageResponse {
   2: list<string> files,  // The removed blobs, as digests or object keys.
   3: i64 bytes,           // The space freed. A dry run does not count rewritten blobs.
   20: i64 released_jobs,  // Number of remaining failed jobs that can no longer be resumed.
+  21: i64 unfetched_jobs,  // Number of jobs that are kept so that their results can be fetched.
+                          // Not counted if the request has `discard_unfetched_ms`.
   4: i64 more_jobs,       // Number of removed jobs that did not fit in `jobs`.
   5: i64 more_files,      // Number of removed files that did not fit in `files`.
   6: bool dry_run,        // True if this was a dry run and nothing was removed.

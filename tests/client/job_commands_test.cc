@@ -368,6 +368,7 @@ TEST_F(JobCommandsTest, GcListsDeletedItemsAndTotals) {
                             {"versions", {"m@1"}},
                             {"more_versions", 0},
                             {"released_jobs", 0},
+                            {"unfetched_jobs", 0},
                             {"problem", nullptr},
                             {"more_jobs", 0},
                             {"more_files", 0},

@@ -76,7 +76,7 @@ class FullDisk(unittest.TestCase):
         self.check_metrics(api)
         self.assertIn("MiB in reserve", user.gradmill("backup", "home/backup", code=1))
 
-        for command in ("model delete m@2", "job cancel cancelled", "gc --keep-jobs 1", "file rm old"):
+        for command in ("model delete m@2", "job cancel cancelled", "gc --keep-jobs 1 --discard-unfetched 0s", "file rm old"):
             user.gradmill(*command.split())
         job = user.query("job", "follow", "kept")
         expected = user.query(*training(30), "--local")["parameters_sha256"]

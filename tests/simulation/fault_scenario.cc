@@ -76,6 +76,7 @@ void configure_randomly(Cluster& cluster) {
   options.computation_time *= random.chance(0.3) ? 300 : 1;
   options.scheduler.running_jobs_max = random.between(1U, 4U);
   options.scheduler.retention.jobs = random.between(1U, 4U);
+  options.scheduler.keep_unfetched = {};  // Nothing fetches results here.
   options.scheduler.detection.forget_after = random.between(1s, 20s);
   cluster.store.scheduling = random.chance(0.3) ? SchedulingMode::kLocal : SchedulingMode::kGlobal;
   for (std::uint32_t nodes = random.between(1U, 5U); nodes > 0; --nodes) {

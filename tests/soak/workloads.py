@@ -144,7 +144,7 @@ class Workloads:
                 self.api.request("GET", path)
 
     def collect_garbage(self, _cycle):
-        self.account.gradmill("gc", "--keep-jobs", 30, "--keep-versions", 3)
+        self.account.gradmill("gc", "--keep-jobs", 30, "--discard-unfetched", "1min", "--keep-versions", 3)
 
     def predict_online(self):
         """Sends one request. Its version must not be older than the last acknowledged promotion."""
@@ -165,4 +165,4 @@ class Workloads:
             self.account.gradmill("model", "delete", model, "--yes")
         for file in ("orders.csv", "nightly"):
             self.account.gradmill("file", "rm", file)
-        self.account.gradmill("gc", "--keep-jobs", 0)
+        self.account.gradmill("gc", "--keep-jobs", 0, "--discard-unfetched", "0s")

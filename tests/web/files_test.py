@@ -42,6 +42,21 @@ class Files(Case):
         self.refused(404, "as %2F", "GET files/d/b.txt")
         self.refused(400, "'..'", "PUT files/..%2Fx", b"x")
 
+    def test_unfetched_results_are_kept_and_limit_new_jobs(self):
+        self.start("--keep-jobs", "1", "--max-unfetched", "2")
+        self.train(epochs=1)
+        job = {"model": "fruit", "data_id": self.upload()}
+        for name, more in ("stored", {"output": "store:p.csv"}), ("first", {}), ("second", {}):
+            self.finish(self.ok("POST jobs:predict", {**job, "job_id": name, **more})["job_id"])
+        collected = self.client("gc", "--keep-jobs", "0")
+        self.assertEqual((collected["jobs"][1:], collected["unfetched_jobs"]), (["stored"], 2))
+        self.refused(503, "gradmill job output", "POST jobs:predict", job)
+        self.client("job", "output", "first")
+        self.finish(self.ok("POST jobs:predict", {**job, "job_id": "third"})["job_id"])
+        self.assertEqual(self.client("gc", "--discard-unfetched", "1h")["jobs"], [])
+        self.assertEqual(self.client("gc", "--discard-unfetched", "0s")["jobs"], ["second", "third"])
+        self.ok("POST jobs:predict", job)
+
     def test_folders_replace_their_files(self):
         self.start(nodes=0)
         for name in "a", "a.txt", "a%2F1", "a%2F2", "a%2Fb%2F3.csv", "a%2F%C3%A9", "a0", "c%2F4":

@@ -94,7 +94,7 @@ class Submissions(Case):
         self.train(job_id="last")
         self.ok("DELETE models/fruit")
         self.crash_and_start()
-        self.client("gc", "--keep-jobs", "1")
+        self.client("gc", "--keep-jobs", "0")
         self.assertEqual([job["job_id"] for job in self.ok("GET jobs")["jobs"]], ["unfetched"])
 
     def test_a_signal_at_any_moment_does_not_crash_the_client(self):
@@ -214,7 +214,7 @@ class Submissions(Case):
             subprocess.run([BIN / "gradmill", "job", "output", "lost", "--coordinator", self.address], stdout=full, stderr=full, timeout=60)
         self.ok("GET jobs/by-http/predictions?first_row=60&acknowledge")
         self.client("job", "output", "by-client")
-        self.client("gc", "--keep-jobs", "3")
+        self.client("gc", "--keep-jobs", "0")
         self.assertCountEqual([job["job_id"] for job in self.ok("GET jobs")["jobs"]], ["unread", "seen", "lost"])
 
     def test_weights_count_as_fetched_once_they_are_written(self):
@@ -228,7 +228,7 @@ class Submissions(Case):
                                "--coordinator", self.address], cwd=self.folder, capture_output=True, text=True, timeout=60)
         self.assertIn("too large", lost.stderr)
         self.client("job", "output", "kept", "--output", "kept.safetensors")
-        self.client("gc", "--keep-jobs", "2")
+        self.client("gc", "--keep-jobs", "0")
         self.assertCountEqual([job["job_id"] for job in self.ok("GET jobs")["jobs"]], ["unread", "lost"])
 
     def test_a_node_by_two_names_counts_once(self):

@@ -123,7 +123,7 @@ RemoteResult run_remote_job(const ClientOptions& options,
           std::move(status),
           link.get_blob(output),
           job.specification.source() != nullptr ? fetch_plan(link, id).schema : job.schema};
-      acknowledge_result(link, output);
+      acknowledge_result(link, id, output);
       return result;
     });
   } catch (const Error& error) {
@@ -157,6 +157,7 @@ Predictions run_embedding_job(CoordinatorClient& link,
         job.specification.prediction()->model);
     all.values += part.predictions.values;
   }
+  acknowledge_predictions(link, page.job_id, static_cast<std::uint64_t>(page.first_row));
   return all;
 }
 

@@ -21,6 +21,9 @@ int run(const CollectGarbageRequest& request, CoordinatorClient& link, const Con
       link.call(&Service::collectGarbage, [&](auto& rpc_request) {
         rpc_request = wire::to_wire(request.dry_run, request.rule);
         rpc_request.keep_versions = request.keep_versions;
+        if (request.discard_unfetched) {
+          rpc_request.__set_discard_unfetched_ms(request.discard_unfetched->count());
+        }
       });
   if (link.was_retried() && !request.dry_run) {
     console.notify("an earlier attempt got no response; anything it deleted is not counted here");
@@ -47,6 +50,10 @@ int run(const CollectGarbageRequest& request, CoordinatorClient& link, const Con
   if (garbage.released_jobs > 0) {
     text += count_with_noun(garbage.released_jobs, "failed job") +
             (garbage.dry_run ? " could" : " can") + " no longer be resumed\n";
+  }
+  if (garbage.unfetched_jobs > 0) {
+    text += "keeping " + count_with_noun(garbage.unfetched_jobs, "unfetched result") +
+            "; see --discard-unfetched\n";
   }
   text += garbage.dry_run ? "would delete " : "deleted ";
   text += count_with_noun(std::ssize(garbage.jobs) + garbage.more_jobs, "job") + " and " +

@@ -85,7 +85,7 @@ int run(const JobOutputRequest& request, CoordinatorClient& link, const Console&
   const wire::JobStatus& status = details.status;
   const wire::JobModelResponse found = find_job_model(link, id);
   check_same_job(id, status.submitted, find_job(link, id).status.submitted);
-  download_model(found, link, [&](const formats::ModelFile& model) {
+  download_model(id, found, link, [&](const formats::ModelFile& model) {
     const bool is_complete = status.state == wire::JobState::SUCCEEDED;
     const std::string path =
         save_output(is_complete ? request.output : partial_model_path(request.output).string(),

@@ -217,21 +217,6 @@ int show_incomplete(const std::string& id,
                                                    : exit_code_of(status.state);
 }
 
-/// Acknowledges that the predictions were saved, so that the job can be
-/// garbage-collected early. Errors are ignored: the job is then simply retained for longer.
-void acknowledge_predictions(CoordinatorClient& link,
-                             const std::string& job,
-                             std::uint64_t rows) try {
-  link.call(&Service::jobPredictions, [&](auto& rpc_request) {
-    rpc_request.job_id = job;
-    rpc_request.first_row = static_cast<std::int64_t>(rows);
-    rpc_request.rows_max = 1;
-    rpc_request.acknowledge = true;
-  });
-} catch (const Error&) {
-  return;
-}
-
 engine::PredictionFile written_file(const wire::GetJobResponse& job, CoordinatorClient& link) {
   return engine::PredictionFile::decode(
       *link.get_blob(wire::blob_from(job.output, "the job's output")).bytes);

@@ -41,7 +41,8 @@ SharedBytes fetch_backbone(CoordinatorClient& link, const BlobRef& ref) {
 
 }  // namespace
 
-void download_model(const wire::JobModelResponse& model,
+void download_model(const std::string& job,
+                    const wire::JobModelResponse& model,
                     CoordinatorClient& link,
                     const std::function<void(const formats::ModelFile&)>& save) {
   const BlobRef ref =
@@ -54,7 +55,7 @@ void download_model(const wire::JobModelResponse& model,
         file, formats::decode_model(backbone, "the backbone"), model.text_columns);
   }
   save(file);
-  acknowledge_result(link, ref);
+  acknowledge_result(link, job, ref);
 }
 
 }  // namespace gradmill::client

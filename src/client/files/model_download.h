@@ -10,7 +10,8 @@ namespace gradmill::client {
 
 /// Passes the model to `save`. Afterwards, the job may expire early. A backbone is downloaded only
 /// once, into the user's cache. Throws the errors of `link`.
-void download_model(const wire::JobModelResponse& model,
+void download_model(const std::string& job,
+                    const wire::JobModelResponse& model,
                     CoordinatorClient& link,
                     const std::function<void(const formats::ModelFile&)>& save);
 

@@ -28,11 +28,27 @@ wire::JobModelResponse find_job_model(CoordinatorClient& link, const std::string
   return link.call(&Service::jobModel, [&](auto& rpc_request) { rpc_request.job_id = id; });
 }
 
-void acknowledge_result(CoordinatorClient& link, const BlobRef& result) try {
+void acknowledge_result(CoordinatorClient& link,
+                        const std::string& job,
+                        const BlobRef& result) try {
   link.call(&Service::getBlob, [&](auto& rpc_request) {
+    rpc_request.job_id = job;
     rpc_request.blob = wire::to_wire(result);
     rpc_request.offset = rpc_request.blob.bytes;
     rpc_request.bytes_max = 1;
+  });
+} catch (const Error&) {
+  return;
+}
+
+void acknowledge_predictions(CoordinatorClient& link,
+                             const std::string& job,
+                             std::uint64_t rows) try {
+  link.call(&Service::jobPredictions, [&](auto& rpc_request) {
+    rpc_request.job_id = job;
+    rpc_request.first_row = static_cast<std::int64_t>(rows);
+    rpc_request.rows_max = 1;
+    rpc_request.acknowledge = true;
   });
 } catch (const Error&) {
   return;

@@ -19,7 +19,9 @@ namespace gradmill::client {
 [[nodiscard]] wire::JobModelResponse find_job_model(CoordinatorClient& link, const std::string& id);
 /// Tells the coordinator that the client has saved a job's result, so that the job can be
 /// garbage-collected early. Errors are ignored: the job is then simply retained for longer.
-void acknowledge_result(CoordinatorClient& link, const BlobRef& result);
+void acknowledge_result(CoordinatorClient& link, const std::string& job, const BlobRef& result);
+/// Like acknowledge_result(), for all `rows` of a prediction job.
+void acknowledge_predictions(CoordinatorClient& link, const std::string& job, std::uint64_t rows);
 /// Lists the registered versions of `model`, newest first. If `model` is empty, lists the default
 /// (champion) version of every model.
 [[nodiscard]] std::vector<wire::ModelSummary> find_models(CoordinatorClient& link,

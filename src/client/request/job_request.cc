@@ -171,11 +171,12 @@ std::optional<Request> parse_collect_garbage(const Words& words) {
   CommandLine line(program_name() + " gc",
                    "Delete old finished jobs, old versions and unused data.");
   line.flag("--dry-run", "show what would be deleted without deleting it")
-      .option("--keep-jobs",
-              "N",
-              std::nullopt,
-              "keep N finished jobs, preferring unfetched results, then recent jobs")
+      .option("--keep-jobs", "N", std::nullopt, "keep the N newest finished jobs")
       .option("--keep-for", "TIME", std::nullopt, "keep jobs that finished within this time")
+      .option("--discard-unfetched",
+              "TIME",
+              std::nullopt,
+              "delete the jobs whose results nobody has fetched for this long")
       .option("--keep-versions",
               "N",
               std::nullopt,
@@ -185,7 +186,8 @@ std::optional<Request> parse_collect_garbage(const Words& words) {
           "whose\n"
           "output repeats parts of a deleted file is deleted.\n"
           "--keep-jobs and --keep-for replace the coordinator's retention policy for this run.\n"
-          "If all N kept jobs have unfetched results, N / 10 other jobs are kept as well.\n");
+          "They spare unfetched results for the coordinator's --keep-unfetched, by default 7 "
+          "days.\n");
   const auto arguments = parse_common(line, words, request);
   if (!arguments) {
     return std::nullopt;
@@ -194,6 +196,9 @@ std::optional<Request> parse_collect_garbage(const Words& words) {
   if (arguments->given("--keep-versions")) {
     request.keep_versions =
         static_cast<std::int32_t>(arguments->integer("--keep-versions", 1, kCountMax));
+  }
+  if (arguments->given("--discard-unfetched")) {
+    request.discard_unfetched = arguments->duration("--discard-unfetched");
   }
   if (arguments->given("--keep-jobs") || arguments->given("--keep-for")) {
     Retention rule = {.jobs = 0};

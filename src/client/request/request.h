@@ -160,6 +160,7 @@ struct CollectGarbageRequest : CommonRequest {
   bool dry_run = false;
   std::optional<Retention> rule;   ///< If set, overrides the coordinator's retention policy.
   std::int32_t keep_versions = 0;  ///< Of each model and file; 0 keeps all.
+  std::optional<std::chrono::milliseconds> discard_unfetched;  ///< The age of results to delete.
 };
 
 /// The arguments of `gradmill model export`. `model` is a file, NAME, NAME@VERSION or NAME@ALIAS.

@@ -41,7 +41,7 @@ void BlobHandler::getBlob(wire::GetBlobResponse& response, const wire::GetBlobRe
     // A request at the end offset confirms that the client has saved the whole blob.
     if (std::cmp_equal(request.offset, ref.bytes)) {
       if (session_.may_own_results()) {
-        coordinator_.results().note_taken(ref);
+        coordinator_.results().note_taken(request.job_id);
       }
       response.digest = request.blob.digest;
       response.offset = request.offset;

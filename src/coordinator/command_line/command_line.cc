@@ -45,8 +45,16 @@ void add_limit_options(program::CommandLine& line) {
   line.option("--keep-jobs",
               "N",
               std::nullopt,
-              "finished jobs to keep, plus N / 10 if all have unfetched results (default: 200, "
-              "or the largest value ever used with this store)")
+              "finished jobs to keep, besides those with unfetched results (default: 200, or the "
+              "largest value ever used with this store)")
+      .option("--keep-unfetched",
+              "TIME",
+              "7d",
+              "keep a result that nobody has fetched for at least this long")
+      .option("--max-unfetched",
+              "N",
+              "5000",
+              "refuse new jobs while this many results are kept by --keep-unfetched")
       .option("--max-jobs", "N", "1000", "maximum running, queued and paused jobs")
       .option(
           "--max-running-jobs", "N", "16", "maximum running jobs per priority; others are queued")
@@ -149,6 +157,9 @@ CoordinatorOptions read_options(const program::Arguments& arguments) {
     options.scheduler.capacity_timeout = arguments.duration("--capacity-timeout");
   }
   options.jobs_max = static_cast<std::uint32_t>(arguments.integer("--max-jobs", 1, kJobsMax));
+  options.unfetched_max =
+      static_cast<std::uint32_t>(arguments.integer("--max-unfetched", 1, 1'000'000));
+  options.scheduler.keep_unfetched = arguments.duration("--keep-unfetched");
   options.scheduler.running_jobs_max = arguments.integer("--max-running-jobs", 1, 1'000'000);
   options.cache = program::read_cache_options(arguments);
   options.embedding_cache.bytes_max =

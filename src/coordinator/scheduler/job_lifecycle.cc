@@ -403,21 +403,27 @@ void advance_jobs(ClusterState& state) {
   }
 }
 
+bool awaits_fetching(const ClusterState& state, const JobEntry& job, TimePoint now) {
+  return has_ended(job.state) && job.has_unfetched_result() &&
+         state.wall_ms(now) - job.ended_ms < state.options.keep_unfetched.count();
+}
+
 void remove_old_jobs(ClusterState& state) {
-  const std::uint32_t keep = state.options.retention.jobs;
-  std::vector<const JobEntry*> jobs = state.jobs.surplus(keep, [&](const JobEntry& job) {
-    const std::int64_t age_ms = state.wall_ms(state.now) - job.end_visible_ms;
+  std::vector<const JobEntry*> jobs = state.jobs.surplus(
+      state.options.retention.jobs,
+      [&](const JobEntry& job) { return awaits_fetching(state, job, state.now); });
+  std::erase_if(jobs, [&](const JobEntry* job) {
+    const std::int64_t age_ms = state.wall_ms(state.now) - job->end_visible_ms;
     // The age is negative if the system clock has been set back.
-    return !job.is_removable() || (age_ms >= 0 && age_ms < kFollowerGraceMs);
+    return !job->is_removable() || (age_ms >= 0 && age_ms < kFollowerGraceMs);
   });
   jobs.resize(std::min(jobs.size(), kRemovalsAtOnce));
   for (const JobEntry* const job : jobs) {
     if (job->has_unfetched_result()) {
       const std::string message = fmt::format(
-          "job {} was deleted before its result was fetched: only {} such jobs are retained; "
-          "restart the coordinator with --keep-jobs N to retain more",
-          job->id,
-          keep);
+          "job {} was deleted, and its result was never fetched; to keep such results for longer, "
+          "restart the coordinator with --keep-unfetched TIME",
+          job->id);
       state.outbox.log("", {.warning = true, .event = "result_removed", .message = message});
     }
     state.outbox.save(JobRemoved{job->id});

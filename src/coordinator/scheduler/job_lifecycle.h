@@ -26,6 +26,9 @@ void apply_effects(ClusterState& state, Run& run, job::Effects effects);
 /// Fires the kinds' timers, completes transitions, admits queued jobs and starts their runs.
 void advance_jobs(ClusterState& state);
 
+/// Returns whether an ended job is kept so that its result can be fetched.
+[[nodiscard]] bool awaits_fetching(const ClusterState& state, const JobEntry& job, TimePoint now);
+
 /// Removes a few of the ended jobs that exceed the retention limit.
 void remove_old_jobs(ClusterState& state);
 

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cstddef>
-#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -82,38 +81,18 @@ std::size_t JobTable::ahead_of(const Job& job) const {
                               std::distance(level.queued.begin(), level.queued.find(job.number)));
 }
 
-std::vector<const JobEntry*> JobTable::surplus(std::size_t keep,
-                                               const Predicate& is_protected) const {
+std::vector<const JobEntry*> JobTable::surplus(std::size_t keep, const Predicate& is_exempt) const {
   if (ended_.size() <= keep) {
     return {};
   }
-  std::vector<const JobEntry*> fetched;
-  std::vector<const JobEntry*> unfetched;
-  std::vector<const JobEntry*> unsuccessful;  // A subset of `unfetched`.
+  std::vector<const JobEntry*> jobs;
   for (const auto& [order, job] : ended_) {
-    if (!job->has_unfetched_result()) {
-      fetched.push_back(job);
-    } else if (!is_protected(*job)) {
-      unfetched.push_back(job);
-      if (job->state != JobState::kSucceeded) {
-        unsuccessful.push_back(job);
-      }
+    if (!is_exempt(*job)) {
+      jobs.push_back(job);
     }
   }
-  const auto excess = [](const auto& jobs, std::size_t limit) {
-    return jobs.size() - std::min(jobs.size(), limit);
-  };
-  fetched.resize(std::min(excess(ended_, keep), excess(fetched, keep / 10)));
-  std::erase_if(fetched, [&](const JobEntry* job) { return is_protected(*job); });
-  unsuccessful.resize(std::min(excess(unfetched, keep), excess(unsuccessful, (keep + 9) / 10)));
-  const std::set<const JobEntry*> chosen(unsuccessful.begin(), unsuccessful.end());
-  std::erase_if(unfetched, [&](const JobEntry* job) { return chosen.contains(job); });
-  unfetched.resize(excess(unfetched, keep));
-
-  std::vector<const JobEntry*> result = std::move(fetched);
-  result.insert(result.end(), unsuccessful.begin(), unsuccessful.end());
-  result.insert(result.end(), unfetched.begin(), unfetched.end());
-  return result;
+  jobs.resize(jobs.size() - std::min(jobs.size(), keep));
+  return jobs;
 }
 
 void JobTable::index(JobEntry& job) {

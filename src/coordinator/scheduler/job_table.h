@@ -88,14 +88,9 @@ class JobTable {
   /// Counts the admitted and queued jobs of the same priority that precede a queued job.
   [[nodiscard]] std::size_t ahead_of(const Job& job) const;
 
-  /// Returns the ended jobs to delete in order to keep about `keep`. A protected job is not
-  /// returned, and does not displace an unfetched result.
-  ///
-  /// Jobs without an unfetched result go first, then failed and cancelled jobs, then any; the
-  /// oldest first in each class. The newest `keep` / 10 of the first two classes get no such
-  /// precedence, so that results that are never fetched cannot displace every new job.
+  /// Returns the ended jobs that are not exempt, except for the newest `keep`, oldest first.
   [[nodiscard]] std::vector<const JobEntry*> surplus(std::size_t keep,
-                                                     const Predicate& is_protected) const;
+                                                     const Predicate& is_exempt) const;
 
  private:
   struct Level {

@@ -105,7 +105,7 @@ struct StateChanged {
   std::shared_ptr<const OutputFile> file{};
 };
 
-/// A job's result was fetched, so the job is among the first to expire. May be lost in a crash.
+/// A job's result was fetched, so the job may expire. May be lost in a crash.
 struct ResultTaken {
   std::string job;
 };

@@ -348,14 +348,35 @@ bool Scheduler::is_removable(const Job& job) const {
   return state_->jobs.at(job.number).is_removable();
 }
 
-std::vector<std::string> Scheduler::expired_jobs(const Retention& rule, TimePoint now) const {
-  std::vector<std::string> ids;
-  for (const JobEntry* const job :
-       state_->jobs.surplus(rule.jobs, [](const JobEntry&) { return false; })) {
-    if (rule.age.count() == 0 || wall_ms(now) - job->ended_ms >= rule.age.count()) {
-      ids.push_back(job->id);
+std::size_t Scheduler::unfetched_jobs(TimePoint now) const {
+  return static_cast<std::size_t>(std::ranges::count_if(state_->jobs.all(), [&](const auto& entry) {
+    return awaits_fetching(*state_, *entry.second, now);
+  }));
+}
+
+std::vector<std::string> Scheduler::expired_jobs(
+    const Retention& rule,
+    TimePoint now,
+    std::optional<std::chrono::milliseconds> discard_unfetched) const {
+  // An age of 0 holds even if the system clock has been set back.
+  const auto has_age = [&](const JobEntry& job, std::chrono::milliseconds age) {
+    return age.count() == 0 || wall_ms(now) - job.ended_ms >= age.count();
+  };
+  const auto is_discarded = [&](const JobEntry& job) {
+    return discard_unfetched && job.has_unfetched_result() && has_age(job, *discard_unfetched);
+  };
+  std::vector<const JobEntry*> jobs = state_->jobs.surplus(rule.jobs, [&](const JobEntry& job) {
+    return is_discarded(job) || awaits_fetching(*state_, job, now);
+  });
+  std::erase_if(jobs, [&](const JobEntry* job) { return !has_age(*job, rule.age); });
+  for (const auto& [number, job] : state_->jobs.all()) {
+    if (has_ended(job->state) && is_discarded(*job)) {
+      jobs.push_back(job);
     }
   }
+  std::ranges::stable_sort(jobs, {}, &JobEntry::expiry_order);
+  std::vector<std::string> ids(jobs.size());
+  std::ranges::transform(jobs, ids.begin(), &JobEntry::id);
   return ids;
 }
 

@@ -126,8 +126,14 @@ class Scheduler {
   [[nodiscard]] std::vector<NodeExplanation> explain(const Job& job, TimePoint now) const;
   /// Returns whether the job and all its attempts have ended.
   [[nodiscard]] bool is_removable(const Job& job) const;
-  /// Returns the ended jobs that `rule` does not keep, those with fetched results first.
-  [[nodiscard]] std::vector<std::string> expired_jobs(const Retention& rule, TimePoint now) const;
+  /// Counts the ended jobs that are kept so that their results can be fetched.
+  [[nodiscard]] std::size_t unfetched_jobs(TimePoint now) const;
+  /// Returns the ended jobs that `rule` does not keep, oldest first. If `discard_unfetched` is set,
+  /// they include those whose results have been unfetched for that long.
+  [[nodiscard]] std::vector<std::string> expired_jobs(
+      const Retention& rule,
+      TimePoint now,
+      std::optional<std::chrono::milliseconds> discard_unfetched = {}) const;
 
   /// Returns a current or forgotten member.
   [[nodiscard]] const Node& node(NodeId id) const;

@@ -26,7 +26,9 @@ struct SchedulerOptions {
   FailureDetection detection{};
   Duration lease = std::chrono::seconds(1);
   Duration checkpoint_interval = std::chrono::seconds(8);
-  Retention retention{};              ///< The scheduler removes ended jobs beyond `retention.jobs`.
+  Retention retention{};  ///< The scheduler removes ended jobs beyond `retention.jobs`.
+  /// How long a result that nobody has fetched is exempt from `retention`.
+  std::chrono::milliseconds keep_unfetched = std::chrono::days(7);
   std::size_t running_jobs_max = 16;  ///< Per priority.
   SchedulingMode scheduling = SchedulingMode::kGlobal;
   std::uint64_t epoch = 1;   ///< The leader's epoch, which is part of every attempt id.

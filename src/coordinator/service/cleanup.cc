@@ -108,13 +108,24 @@ wire::CollectGarbageResponse clean_up(Coordinator& coordinator,
                                       const wire::CollectGarbageRequest& request) {
   const auto keep =
       wire::unsigned_from<std::uint32_t>(request.keep_versions, "the number of versions to keep");
-  wire::CollectGarbageResponse response = coordinator.removal().collect_garbage(
-      request.dry_run, wire::retention_from(request), wire::call_from(request.call_id));
+  std::optional<std::chrono::milliseconds> discard_unfetched;
+  if (request.__isset.discard_unfetched_ms) {
+    discard_unfetched =
+        wire::milliseconds_from(request.discard_unfetched_ms, "the age of unfetched results");
+  }
+  wire::CollectGarbageResponse response =
+      coordinator.removal().collect_garbage(request.dry_run,
+                                            wire::retention_from(request),
+                                            wire::call_from(request.call_id),
+                                            discard_unfetched);
   const Cleanup cleanup = {coordinator, coordinator.store(), files, keep, response};
   if (request.dry_run) {
     cleanup.preview();
   } else {
     cleanup.run();
+  }
+  if (!request.__isset.discard_unfetched_ms) {
+    response.unfetched_jobs = static_cast<std::int64_t>(coordinator.jobs().unfetched());
   }
   // The store's size does not include orphaned objects.
   response.stored_bytes = std::max(response.stored_bytes, response.bytes);

@@ -52,7 +52,8 @@ Coordinator::Coordinator(const CoordinatorOptions& options,
       sessions_(scheduler_, *this, std::move(make_link), options.heartbeat_interval),
       computations_(
           scheduler_, input_loader(), std::bind_front(&BlobRepository::store_input, &blobs_)),
-      submissions_(scheduler_, calls_, blobs_, durable_registry_, options.jobs_max),
+      submissions_(
+          scheduler_, calls_, blobs_, durable_registry_, options.jobs_max, options.unfetched_max),
       jobs_(scheduler_, calls_, computations_, blobs_, models_, job_recorders_),
       results_(scheduler_, journal_, store, blobs_, durable_registry_),
       removal_(scheduler_, calls_, store, collector_, job_recorders_, options.scheduler.retention),

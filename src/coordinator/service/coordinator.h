@@ -41,7 +41,8 @@ struct CoordinatorOptions {
   SchedulerOptions scheduler;  ///< The coordinator sets its epoch, mode and wall time.
   std::chrono::milliseconds heartbeat_interval{1000};
   CacheOptions cache{};
-  std::uint32_t jobs_max = 1000;  ///< The maximum number of unfinished jobs.
+  std::uint32_t jobs_max = 1000;       ///< The maximum number of unfinished jobs.
+  std::uint32_t unfetched_max = 5000;  ///< With this many unfetched results, new jobs are refused.
   engine::EmbeddingCacheOptions embedding_cache{};
 };
 

@@ -35,15 +35,18 @@ void JobRemoval::remove(const std::string& id, const std::string& call) {
   remove_jobs({&candidate, 1}, call);
 }
 
-wire::CollectGarbageResponse JobRemoval::collect_garbage(bool dry_run,
-                                                         const std::optional<Retention>& rule,
-                                                         const std::string& call) {
+wire::CollectGarbageResponse JobRemoval::collect_garbage(
+    bool dry_run,
+    const std::optional<Retention>& rule,
+    const std::string& call,
+    std::optional<std::chrono::milliseconds> discard_unfetched) {
   std::vector<std::string> expired;
   std::vector<Candidate> candidates;
   std::vector<std::string> resumable;
   {
     const std::unique_lock lock = scheduler_.lock_running();
-    expired = scheduler_->expired_jobs(rule.value_or(retention_), TimePoint::clock::now());
+    expired = scheduler_->expired_jobs(
+        rule.value_or(retention_), TimePoint::clock::now(), discard_unfetched);
     for (const Job* const job : scheduler_->jobs()) {
       if (job->end.resumable && std::ranges::count(expired, job->id) == 0) {
         resumable.push_back(job->id);

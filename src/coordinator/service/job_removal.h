@@ -38,14 +38,17 @@ class JobRemoval {
   /// Deletes a job; its blobs are collected in the background. Throws Error(kNotFound), or
   /// Error(kInvalidInput) if the job has not finished.
   void remove(const std::string& job, const std::string& call = {});
-  /// Deletes the jobs that `rule` (by default the coordinator's own) does not retain, the saved
-  /// work of the other failed jobs, and then all unreferenced blobs. If only part of that succeeds,
+  /// Deletes the jobs that `rule` (by default the coordinator's own) does not retain, those whose
+  /// results have been unfetched for `discard_unfetched`, the saved work of the other failed jobs,
+  /// and then all unreferenced blobs. If only part of that succeeds,
   /// the response is marked as unfinished. A retried `call` deletes no further jobs, because they
   /// may have finished since the first attempt.
   /// A dry run lists only the jobs.
-  [[nodiscard]] wire::CollectGarbageResponse collect_garbage(bool dry_run,
-                                                             const std::optional<Retention>& rule,
-                                                             const std::string& call = {});
+  [[nodiscard]] wire::CollectGarbageResponse collect_garbage(
+      bool dry_run,
+      const std::optional<Retention>& rule,
+      const std::string& call = {},
+      std::optional<std::chrono::milliseconds> discard_unfetched = {});
 
  private:
   /// A job to delete. The number distinguishes it from a later job with the same id.

@@ -43,10 +43,8 @@ wire::JobModelResponse JobResults::model(const std::string& id) {
   const job::TrainingOutputs trained = outputs(id);
   const auto publish = [&](const formats::ModelFile& part) {
     const Blob blob = model_blob(part);
-    partial_models_.put(blob.ref,
-                        std::make_shared<const PartialModel>(PartialModel{id, blob}),
-                        blob.ref.bytes,
-                        trained.specification);
+    partial_models_.put(
+        blob.ref, std::make_shared<const Blob>(blob), blob.ref.bytes, trained.specification);
     return blob.ref;
   };
   if (!file) {
@@ -74,7 +72,7 @@ wire::JobModelResponse JobResults::model(const std::string& id) {
 
 Blob JobResults::get_blob(const BlobRef& ref) {
   if (const auto partial = partial_models_.find(ref)) {
-    return partial->file;
+    return *partial;
   }
   if (std::optional<Blob> file = durable_registry_.file(ref)) {
     return *std::move(file);
@@ -91,30 +89,10 @@ bool JobResults::is_result(const BlobRef& ref) {
                              [&](const Job* job) { return has_result(*job, ref); });
 }
 
-void JobResults::note_taken(const BlobRef& ref) {
-  const std::unique_lock lock = scheduler_.lock();
-  std::vector<std::string> owners;
-  if (const auto partial = partial_models_.find(ref)) {
-    owners.push_back(partial->job);
-  }
-  for (const Job* const job : scheduler_->jobs()) {
-    if (has_ended(job->state) && has_result(*job, ref)) {
-      owners.push_back(job->id);
-    }
-  }
-  if (owners.size() == 1) {  // Otherwise it is unknown whose result was fetched.
-    mark_fetched({owners.front()});
-  }
-}
-
 void JobResults::note_taken(const std::string& job) {
   const std::unique_lock lock = scheduler_.lock();
-  mark_fetched({job});
-}
-
-void JobResults::mark_fetched(const ResultTaken& taken) {
-  if (scheduler_->result_taken(taken.job)) {
-    journal_.add(0, taken);
+  if (scheduler_->result_taken(job)) {
+    journal_.add(0, ResultTaken{job});
   }
 }
 

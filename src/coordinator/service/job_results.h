@@ -41,27 +41,19 @@ class JobResults {
   [[nodiscard]] Blob get_blob(const BlobRef& ref);
   /// Returns whether the blob is a registered model file or a job's result.
   [[nodiscard]] bool is_result(const BlobRef& ref);
-  /// Records a complete download. An ended job with this result is among the first to expire.
-  void note_taken(const BlobRef& ref);
-  /// Records that all of a job's predictions were fetched, with the same effect.
+  /// Records that a client has saved an ended job's result, after which the job may expire. Ignores
+  /// any other id.
   void note_taken(const std::string& job);
 
  private:
-  /// Requires the scheduler's lock.
-  void mark_fetched(const ResultTaken& taken);
-
   SharedScheduler& scheduler_;
   Journal& journal_;
   JobStore& store_;
   BlobRepository& blobs_;
   DurableRegistry& durable_registry_;
 
-  struct PartialModel {
-    std::string job;
-    Blob file;
-  };
   // Models that await their download. Each is owned by its job's specification.
-  LruCache<BlobRef, PartialModel> partial_models_{std::uint64_t{64} << 20U};
+  LruCache<BlobRef, Blob> partial_models_{std::uint64_t{64} << 20U};
 };
 
 }  // namespace gradmill::coordinator

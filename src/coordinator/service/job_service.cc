@@ -252,6 +252,11 @@ std::vector<wire::JobSummary> JobService::list_beyond(std::vector<EndedJob>& end
   return summaries;
 }
 
+std::size_t JobService::unfetched() {
+  const std::unique_lock lock = scheduler_.lock();
+  return scheduler_->unfetched_jobs(Clock::now());
+}
+
 wire::JobSummary JobService::summary(const std::string& id) {
   const std::unique_lock lock = scheduler_.lock();
   return summary_of(scheduler_.job_at(id));

@@ -79,6 +79,8 @@ class JobService {
   [[nodiscard]] wire::GetJobResponse details(const std::string& job);
   /// Returns a job's SubmitOptions::inputs.
   [[nodiscard]] std::vector<FileRef> inputs(const std::string& job);
+  /// Counts the ended jobs that are kept so that their results can be fetched.
+  [[nodiscard]] std::size_t unfetched();
   /// Returns a job's entry in the job list.
   [[nodiscard]] wire::JobSummary summary(const std::string& job);
   /// Explains what each node does for a job, or why it does nothing.

@@ -295,6 +295,15 @@ void Submissions::check_job_limit() const {
                             jobs,
                             jobs_max_));
   }
+  if (const std::size_t jobs = scheduler_->unfetched_jobs(TimePoint::clock::now());
+      jobs >= unfetched_max_) {
+    throw Error(ErrorCode::kUnavailable,
+                fmt::format("the coordinator keeps {} results that nobody has fetched, and its "
+                            "--max-unfetched is {}; fetch them with gradmill job output, or delete "
+                            "them with gradmill job delete or gradmill gc --discard-unfetched TIME",
+                            jobs,
+                            unfetched_max_));
+  }
 }
 
 }  // namespace gradmill::coordinator

@@ -19,23 +19,26 @@ namespace gradmill::coordinator {
 /// Thread-safe. See DurableCalls for `call` and for durability.
 class Submissions {
  public:
-  /// `jobs_max` limits the unfinished jobs. The other arguments must outlive this object.
+  /// `jobs_max` limits the unfinished jobs, and `unfetched_max` those that are kept for their
+  /// results. The other arguments must outlive this object.
   Submissions(SharedScheduler& scheduler,
               DurableCalls& calls,
               BlobRepository& blobs,
               DurableRegistry& models,
-              std::uint32_t jobs_max)
+              std::uint32_t jobs_max,
+              std::uint32_t unfetched_max)
       : scheduler_(scheduler),
         calls_(calls),
         blobs_(blobs),
         durable_registry_(models),
-        jobs_max_(jobs_max) {}
+        jobs_max_(jobs_max),
+        unfetched_max_(unfetched_max) {}
 
   /// Queues a job durably and returns an empty list, or returns the blobs to upload first.
   /// Resubmitting an identical job, or retrying a `call`, has no effect.
   ///
   /// Throws Error(kInvalidInput), Error(kNotFound) for an unknown model or node,
-  /// Error(kUnavailable) at the job limit or during a shutdown, and the errors of the store.
+  /// Error(kUnavailable) at either job limit or during a shutdown, and the errors of the store.
   [[nodiscard]] std::vector<Digest> submit(const std::string& id,
                                            const JobSpecification& specification,
                                            const SubmitOptions& options = {},
@@ -56,7 +59,7 @@ class Submissions {
   /// Checks the job's model and data; see admit_job().
   [[nodiscard]] JobAdded admit(const std::string& id,
                                const std::shared_ptr<const JobSpecification>& specification);
-  /// Throws Error(kUnavailable) at the job limit. Requires the lock.
+  /// Throws Error(kUnavailable) at either job limit. Requires the lock.
   void check_job_limit() const;
   /// Returns the blobs whose stored copy is missing or corrupt. Uploading them again repairs them.
   [[nodiscard]] std::vector<Digest> unreadable(const std::vector<BlobRef>& refs);
@@ -69,6 +72,7 @@ class Submissions {
   BlobRepository& blobs_;
   DurableRegistry& durable_registry_;
   const std::uint32_t jobs_max_;
+  const std::uint32_t unfetched_max_;
   KeyedMutex<std::string> ids_;
 };
 

@@ -179,11 +179,15 @@ class Roles : public ServiceTest {
   }
 
   /// Fetches a small blob and returns the error, if any.
-  static std::string fetch(CallerConnection& caller, const BlobRef& ref, std::uint64_t offset = 0) {
+  static std::string fetch(CallerConnection& caller,
+                           const BlobRef& ref,
+                           std::uint64_t offset = 0,
+                           const std::string& job = "") {
     wire::GetBlobRequest request;
     request.blob = wire::to_wire(ref);
     request.offset = static_cast<std::int64_t>(offset);
     request.bytes_max = 1 << 20;
+    request.job_id = job;
     wire::GetBlobResponse response;
     try {
       caller.call(kAmple, [&](auto& client) { client.getBlob(response, request); });
@@ -288,16 +292,18 @@ TEST_F(Roles, AViewersDownloadDoesNotMarkAResultAsFetched) {
   specification_.rounds()->rule.seed = 7;
   submit("newer", specification_);
   const BlobRef weights = result_of(finish("newer"));
-  const auto first_to_go = [&] {
-    return coordinator_->removal().collect_garbage(true, Retention{.jobs = 1, .age = {}}).jobs;
+  const auto unfetched = [&] {
+    return coordinator_->removal()
+        .collect_garbage(true, Retention{}, "", std::chrono::seconds(0))
+        .jobs;
   };
   CallerConnection viewer = as("viewer");
-  EXPECT_EQ(fetch(viewer, weights, weights.bytes), "");
+  EXPECT_EQ(fetch(viewer, weights, weights.bytes, "newer"), "");
   CallerConnection operator_of_it = as("operator");
-  EXPECT_EQ(fetch(operator_of_it, weights), "");
-  EXPECT_THAT(first_to_go(), ElementsAre("older")) << "only the operator's receipt counts";
-  EXPECT_EQ(fetch(operator_of_it, weights, weights.bytes), "");
-  EXPECT_THAT(first_to_go(), ElementsAre("newer"));
+  EXPECT_EQ(fetch(operator_of_it, weights, 0, "newer"), "");
+  EXPECT_THAT(unfetched(), ElementsAre("older", "newer")) << "only the operator's receipt counts";
+  EXPECT_EQ(fetch(operator_of_it, weights, weights.bytes, "newer"), "");
+  EXPECT_THAT(unfetched(), ElementsAre("older"));
 }
 
 }  // namespace

@@ -146,20 +146,28 @@ TEST_F(Lifecycle, AFitIsListedUntilItsReportIsDurable) {
   EXPECT_TRUE(fits().empty());
 }
 
-TEST_F(Lifecycle, RetentionRemovesFetchedResultsFirstAfterAGracePeriod) {
-  options_.retention.jobs = 2;
+TEST_F(Lifecycle, RetentionRemovesFetchedResultsAfterAGracePeriod) {
+  options_.retention.jobs = 1;
+  options_.keep_unfetched = 2min;
   start(1);
-  for (const char* const id : {"a", "b", "c", "d"}) {
+  for (const char* const id : {"a", "b", "c"}) {
     submit(id, {});
     finish(id);
   }
+  EXPECT_TRUE(scheduler_->result_taken("b"));
   EXPECT_TRUE(scheduler_->result_taken("c"));
   EXPECT_FALSE(scheduler_->result_taken("c"));
-  EXPECT_THAT(scheduler_->expired_jobs({2}, now_), ElementsAre("c", "a"));
-  EXPECT_TRUE(scheduler_->expired_jobs({2, 1h}, now_).empty());
+  EXPECT_THAT(scheduler_->expired_jobs({1}, now_), ElementsAre("b"));
+  EXPECT_TRUE(scheduler_->expired_jobs({1, 1h}, now_).empty());
+  perform(scheduler_->tick(now_));
+  EXPECT_NE(scheduler_->find("b"), nullptr);
   run_for(60s);
   perform(scheduler_->tick(now_));
-  EXPECT_THAT(scheduler_->jobs(), ElementsAre(scheduler_->find("b"), scheduler_->find("d")));
+  EXPECT_THAT(scheduler_->jobs(), ElementsAre(scheduler_->find("a"), scheduler_->find("c")));
+  EXPECT_EQ(logged("result_removed"), 0U);
+  run_for(60s);
+  perform(scheduler_->tick(now_));
+  EXPECT_THAT(scheduler_->jobs(), ElementsAre(scheduler_->find("c")));
   EXPECT_EQ(logged("result_removed"), 1U);
 }
 

@@ -203,21 +203,19 @@ TEST_F(DurabilityTest, ALostShardFailsOnlyItsJob) {
   EXPECT_EQ(finish("paused").reason, "data_lost");
 }
 
-TEST_F(DurabilityTest, FetchedJobsExpireFirst) {
-  options_.scheduler.retention.jobs = 2;
+TEST_F(DurabilityTest, OnlyFetchedJobsExpireByTheirNumber) {
+  options_.scheduler.retention.jobs = 1;
+  options_.scheduler.keep_unfetched = std::chrono::years(1000);
   start("load-balancing", {{0, Fault::kNone}});
-  JobSpecification other = specification_;
-  other.rounds()->rule.seed = 7;
-  submit("first", specification_);
-  submit("second", other);
-  for (const char* const job : {"first", "second"}) {
+  for (const char* const job : {"first", "second"}) {  // They have the same result.
+    submit(job, specification_);
     EXPECT_EQ(finish(job).state, wire::JobState::SUCCEEDED);
   }
-  const BlobRef weights = result_of(finish("second"));
-  coordinator_->results().note_taken(weights);
+  coordinator_->results().note_taken("second");
   restart_long_after({"first", "second"});
   submit("third", specification_);
   static_cast<void>(finish("third"));
+  coordinator_->results().note_taken("third");
   await_expiry(2, "third");
   EXPECT_EQ(coordinator_->jobs().details("first").status.state, wire::JobState::SUCCEEDED);
   EXPECT_THROW(static_cast<void>(coordinator_->jobs().details("second")), Error);

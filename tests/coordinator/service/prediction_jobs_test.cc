@@ -231,21 +231,6 @@ TEST_F(PredictionJobs, ResumeAfterAPauseAndARestart) {
   expect_all("p");
 }
 
-TEST_F(PredictionJobs, ExpireFirstOnceFetched) {
-  options_.scheduler.retention.jobs = 2;
-  start("load-balancing", {{0, Fault::kNone}});
-  for (const char* const job : {"first", "second"}) {
-    predict(job);
-    EXPECT_EQ(finish(job).state, wire::JobState::SUCCEEDED);
-  }
-  coordinator_->results().note_taken("second");
-  restart_long_after({"first", "second"});
-  predict("third");
-  static_cast<void>(finish("third"));
-  await_expiry(2, "third");
-  expect_all("first");
-}
-
 TEST_F(PredictionJobs, ChangeTheirBatchSizeWhileRunning) {
   start("load-balancing", {{0, Fault::kDead}});
   predict("p");

@@ -79,13 +79,16 @@ TEST(JobRetention, IgnoresTheClockWithoutAnAgeLimit) {
   }
 }
 
-TEST(JobRetention, ExpiresJobsWithoutResultsFirst) {
+TEST(JobRetention, DoesNotCountUnfetchedResults) {
   Scheduler scheduler({.wall_ms = kBefore}, make_policy("random", 1), KindFactory());
   StoredJob wanted = stored_job("wanted", JobState::kSucceeded, kBefore - kHourMs);
   wanted.durable.summary.round = 1;
   static_cast<void>(scheduler.restore(
       {wanted, stored_job("failed", JobState::kFailed, kBefore)}, {}, TimePoint{}));
-  EXPECT_THAT(scheduler.expired_jobs({.jobs = 1}, TimePoint{}), ElementsAre("failed"));
+  EXPECT_THAT(scheduler.expired_jobs({.jobs = 1}, TimePoint{}), IsEmpty());
+  EXPECT_THAT(scheduler.expired_jobs({.jobs = 0}, TimePoint{}), ElementsAre("failed"));
+  EXPECT_THAT(scheduler.expired_jobs({.jobs = 1}, TimePoint{}, 2h), IsEmpty());
+  EXPECT_THAT(scheduler.expired_jobs({.jobs = 9}, TimePoint{}, 1h), ElementsAre("wanted"));
 }
 
 TEST(JobRetention, OrdersRestoredJobsByTheirEnd) {
@@ -123,72 +126,26 @@ TEST(JobRetention, IgnoresTheOrderOfFetches) {
   EXPECT_THAT(retained_ids(scheduler), ElementsAre("young"));
 }
 
-TEST(JobRetention, KeepsTheNewestJobsBesideUnfetchedResults) {
+TEST(JobRetention, KeepsUnfetchedResultsForTheirPeriod) {
   std::vector<StoredJob> jobs;
-  for (std::int64_t n = 0; n < 27; ++n) {
-    jobs.push_back(stored_job(std::to_string(n), JobState::kCancelled, kBefore + n));
-    jobs.back().durable.summary.round = n == 0 || n > 22 ? 0 : 5;
+  for (const JobState state :
+       {JobState::kSucceeded, JobState::kFailed, JobState::kCancelled, JobState::kSucceeded}) {
+    const auto n = static_cast<std::int64_t>(jobs.size());
+    jobs.push_back(stored_job(std::to_string(n), state, kBefore + n * kHourMs));
+    jobs.back().durable.summary.round = 5;
   }
-  const Retention rule{.jobs = 20};
-  const auto started = [&](const Retention& own) {
-    auto scheduler = std::make_unique<Scheduler>(
-        SchedulerOptions{.retention = own, .wall_ms = kBefore + kHourMs},
-        make_policy("random", 1),
-        KindFactory());
-    static_cast<void>(scheduler->restore(jobs, {}, TimePoint{}));
-    static_cast<void>(scheduler->tick(TimePoint{} + 1s));
-    scheduler->check_invariants();
-    return scheduler;
-  };
-  const std::vector<std::string> gone = {"0", "23", "24", "1", "2"};
-  EXPECT_EQ(started({})->expired_jobs(rule, TimePoint{}), gone);
-  const auto scheduler = started(rule);
-  EXPECT_EQ(scheduler->jobs().size(), jobs.size() - gone.size());
-  for (const std::string& id : gone) {
-    EXPECT_EQ(scheduler->find(id), nullptr) << id;
-  }
-}
-
-TEST(JobRetention, ExpiresPartialResultsBeforeCompleteOnes) {
-  const auto too_many = [](const std::string& states) {
-    std::vector<StoredJob> jobs;
-    for (const char state : states) {
-      const auto n = static_cast<std::int64_t>(jobs.size());
-      const JobState cut_short = state == 'c' ? JobState::kCancelled : JobState::kFailed;
-      jobs.push_back(stored_job(
-          std::to_string(n), state == 's' ? JobState::kSucceeded : cut_short, kBefore + n));
-      jobs.back().durable.summary.round = 5;
-    }
-    Scheduler scheduler({.wall_ms = kBefore + kHourMs}, make_policy("random", 1), KindFactory());
-    static_cast<void>(scheduler.restore(jobs, {}, TimePoint{}));
-    scheduler.check_invariants();
-    return scheduler.expired_jobs({.jobs = 10}, TimePoint{});
-  };
-  EXPECT_THAT(too_many("scfcccccccccc"), ElementsAre("1", "2", "3"));
-  EXPECT_THAT(too_many("csssssssssscc"), ElementsAre("0", "11", "1")) << "a tenth stays";
-  EXPECT_THAT(too_many("cssssssssss"), ElementsAre("0")) << "unless it is the oldest";
-}
-
-TEST(JobRetention, ExpiresUnfetchedResultsLast) {
-  std::vector<StoredJob> jobs;
-  for (const char* const id : {"first", "taken", "empty", "last"}) {
-    jobs.push_back(
-        stored_job(id, JobState::kSucceeded, kBefore + static_cast<std::int64_t>(jobs.size())));
-    jobs.back().durable.summary.round = jobs.back().id == "empty" ? 0 : 5;
-  }
-  const auto jobs_after = [&](std::uint32_t kept) {
-    Scheduler scheduler({.retention = {.jobs = kept}, .wall_ms = kBefore + kHourMs},
-                        make_policy("random", 1),
-                        KindFactory());
-    static_cast<void>(scheduler.restore(jobs, {}, TimePoint{}));
-    scheduler.result_taken("taken");
-    static_cast<void>(scheduler.tick(TimePoint{} + 1s));
-    scheduler.check_invariants();
+  Scheduler scheduler(
+      {.retention = {.jobs = 1}, .wall_ms = kBefore}, make_policy("random", 1), KindFactory());
+  static_cast<void>(scheduler.restore(jobs, {}, TimePoint{}));
+  const auto retained_after = [&](Duration time, std::size_t unfetched) {
+    static_cast<void>(scheduler.tick(TimePoint{} + time));
+    EXPECT_EQ(scheduler.unfetched_jobs(TimePoint{} + time), unfetched);
     return retained_ids(scheduler);
   };
-  EXPECT_THAT(jobs_after(3), ElementsAre("first", "empty", "last"));
-  EXPECT_THAT(jobs_after(2), ElementsAre("first", "last"));
-  EXPECT_THAT(jobs_after(1), ElementsAre("last")) << "the number of jobs is the bound";
+  constexpr std::chrono::days kPeriod{7};
+  EXPECT_THAT(retained_after(kPeriod - 1s, 4), ElementsAre("0", "1", "2", "3"));
+  EXPECT_THAT(retained_after(kPeriod + 1h, 2), ElementsAre("1", "2", "3"));
+  EXPECT_THAT(retained_after(9 * kPeriod, 0), ElementsAre("3")) << "then they count like any job";
 }
 
 TEST(JobRetention, StillExpiresJobsAfterTheClockWasSetBack) {

@@ -164,6 +164,7 @@ inline constexpr std::uint32_t kEpochsOfShortTask = kSanitized ? 8 : 200;
 class ServiceTest : public testing::Test {
  protected:
   ServiceTest() {
+    options_.scheduler.keep_unfetched = {};  // Few of these tests fetch a result.
     spdlog::set_level(spdlog::level::off);
     specification_.rounds()->rule.topology.units = {3, 4, 3};
     specification_.rounds()->rule.learning_rate = 0.001;
