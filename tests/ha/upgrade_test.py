@@ -13,6 +13,7 @@ from servers.process import HOST, ROOT
 
 VERSION_01 = ROOT / "tests/data/models-0.1"
 VERSION_02 = ROOT / "tests/data/version-0.2"
+VERSION_03 = ROOT / "tests/data/version-0.3"
 
 
 def rows_of(path):
@@ -62,16 +63,57 @@ class Upgrade(unittest.TestCase):
                 for column in columns:
                     self.assertAlmostEqual(float(now[column]), float(then[column]), places=4)
 
-    def test_state_directory_of_0_2(self):
-        with tarfile.open(VERSION_02 / "state.tar.gz") as archive:
+    def extract_state(self, version):
+        with tarfile.open(version / "state.tar.gz") as archive:
             archive.extraction_filter = lambda member, path: member  # The archive is ours.
             archive.extractall(self.place.directory)
+
+    def restore_state(self, version):
+        (self.place.directory / "backup").write_bytes(gzip.decompress((version / "state.backup.gz").read_bytes()))
+        self.place.client("restore", "backup", "--state-dir", "state")
+
+    def test_state_directory_of_0_2(self):
+        self.extract_state(VERSION_02)
         self.check_store_of_0_2()
 
     def test_backup_of_0_2(self):
-        (self.place.directory / "backup").write_bytes(gzip.decompress((VERSION_02 / "state.backup.gz").read_bytes()))
-        self.place.client("restore", "backup", "--state-dir", "state")
+        self.restore_state(VERSION_02)
         self.check_store_of_0_2()
+
+    def test_state_directory_of_0_3(self):
+        self.extract_state(VERSION_03)
+        self.check_store_of_0_3()
+
+    def test_backup_of_0_3(self):
+        self.restore_state(VERSION_03)
+        self.check_store_of_0_3()
+
+    def check_store_of_0_3(self):
+        place, client = self.place, self.place.client
+        expected = json.loads((VERSION_03 / "state.expected.json").read_text())
+        place.add_coordinator("--state-dir", place.directory / "state")
+        place.leader()
+        place.add_node(task_delay=None)
+
+        self.assertEqual(client("gc")["jobs"], [])
+        self.assertEqual({job["job_id"]: job["state"] for job in client("job", "list")}, expected["jobs"])
+        for job, digest in expected["hashes"].items():
+            client("job", "output", job, "--output", f"{job}.safetensors")
+            self.assertEqual(client("model", "show", f"{job}.safetensors")["parameters_sha256"], digest)
+        client("job", "output", "unfetched", "--output", "unfetched.csv")
+        client(*"job submit predict --model late --data store:orders.csv --keep region --output store:new.csv".split())
+        for name in "orders.csv", "scores.csv", "new.csv":
+            client("file", "get", name, name)
+        for name in "orders.csv", "scores.csv", "new.csv", "unfetched.csv":
+            self.assertEqual((place.directory / name).read_text("utf-8"), expected.get(name, expected["scores.csv"]))
+        for model, predictions in expected["predictions"].items():
+            self.assertEqual(client("predict", model, "orders.csv")["predictions"][:5], predictions)
+        self.assertEqual(client("file", "put", "orders.csv", "deleted.csv")["files"][0]["version"], 2)
+
+        client("job", "resume", "paused")
+        self.assertEqual(client("job", "follow", "paused")["parameters_sha256"], expected["paused_hash"])
+        client("file", "rm", "scores.csv")
+        self.assertEqual(client("gc")["jobs"], ["saved"])
 
     def check_store_of_0_2(self):
         place, client = self.place, self.place.client
