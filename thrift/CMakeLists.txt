@@ -35,6 +35,10 @@ list(APPEND commands COMMAND sed -i -e "/^void swap(.*{$/,/^}/d" -e "/^void swap
 # Remove field-by-field struct printing to save compile time; src/wire/json.h replaces it.
 # Exceptions still print their message.
 list(APPEND commands COMMAND sed -i "/^  out << .*to_string(/{/\"message=\"/!d}" ${sources})
+# Delete the precompiled header that includes the old types. ccache would otherwise hash that file instead of the new
+# headers, and could return the result of a different change to the same IDL.
+list(APPEND commands COMMAND ${CMAKE_COMMAND} -E rm -f
+     "${PROJECT_BINARY_DIR}/src/CMakeFiles/gradmill_headers_COLD.dir/cmake_pch.hxx.gch")
 add_custom_command(OUTPUT ${sources} ${headers} "${description}" DEPENDS ${idl_files} embed.cmake
                    COMMAND ${CMAKE_COMMAND} -E make_directory "${generated}/wire" ${commands}
                    VERBATIM)
