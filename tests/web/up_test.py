@@ -29,8 +29,8 @@ class Up(Case):
         for version, stop in enumerate((self.end, self.kill), 1):
             up = self.launch(words, r"\nhttp://(\S+)\n")
             self.port = int(up.address.split(":")[1])
+            self.assertEqual(self.ok("GET coordinator")["nodes"]["alive"], 2)
             eventually(lambda: opened.exists() and opened.read_text() == "http://" + up.address)
-            eventually(lambda: self.ok("GET coordinator")["nodes"]["alive"] == 2)
             self.assertCountEqual([node["name"] for node in self.ok("GET nodes")["nodes"]], ["local-1", "local-2"])
             self.assertEqual(self.train()["registered"], f"fruit@{version}")
             second = subprocess.run(words, cwd=self.folder, capture_output=True, text=True, timeout=60)

@@ -70,10 +70,22 @@ LocalNode::LocalNode(LocalNodeOptions options)
   thread_ = std::jthread([this](const std::stop_token& stop) { supervise(stop); });
 }
 
+void LocalNode::await_start(TimePoint deadline, const std::stop_token& stop) {
+  std::unique_lock lock(mutex_);
+  start_finished_.wait_until(lock, stop, deadline, [this] { return !is_starting_; });
+}
+
+void LocalNode::finish_start() {
+  const std::lock_guard lock(mutex_);
+  is_starting_ = false;
+  start_finished_.notify_all();
+}
+
 void LocalNode::supervise(const std::stop_token& stop) {
   for (Duration delay{}; await_node_restart(delay, stop);) {
     const TimePoint started = TimePoint::clock::now();
     const bool is_locked_out = run_process(stop) == program::kNotAllowed;
+    finish_start();
     if (stop.stop_requested()) {
       return;
     }
@@ -107,6 +119,8 @@ int LocalNode::run_process(const std::stop_token& stop) try {
       append_to_node_log(log_path(), *line);
       if (line->starts_with("compute_node: listening on ")) {
         port_ = line->substr(line->rfind(':') + 1);
+      } else if (line->find("receiving heartbeats") != std::string::npos) {
+        finish_start();
       }
     }
   }

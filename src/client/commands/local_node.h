@@ -1,11 +1,15 @@
 // Supervises a compute node of `gradmill up`.
 #pragma once
 
+#include <condition_variable>
 #include <functional>
+#include <mutex>
 #include <stop_token>
 #include <string>
 #include <thread>
 #include <vector>
+
+#include "base/time.h"
 
 namespace gradmill::client {
 
@@ -27,6 +31,10 @@ class LocalNode {
   LocalNode(const LocalNode&) = delete;
   LocalNode& operator=(const LocalNode&) = delete;
 
+  /// Waits until the node has joined its cluster or has exited, but not beyond `deadline` or a
+  /// request to stop. Thread-safe.
+  void await_start(TimePoint deadline, const std::stop_token& stop);
+
   /// Asks the node to exit, without waiting for it. Thread-safe.
   void request_stop() { thread_.request_stop(); }
 
@@ -34,11 +42,15 @@ class LocalNode {
   void supervise(const std::stop_token& stop);
   /// Runs one process to its end, and returns its exit code.
   int run_process(const std::stop_token& stop);
+  void finish_start();
   [[nodiscard]] std::string log_path() const;
 
   const LocalNodeOptions options_;
   std::vector<std::string> arguments_;  // Those that follow the port.
   std::string port_ = "0";
+  std::mutex mutex_;
+  std::condition_variable_any start_finished_;
+  bool is_starting_ = true;  // Guarded by mutex_.
   std::jthread thread_;
 };
 

@@ -1,5 +1,6 @@
 #include "client/commands/up_command.h"
 
+#include <chrono>
 #include <filesystem>
 #include <functional>
 #include <list>
@@ -84,9 +85,10 @@ std::string local_nodes_directory(const UpRequest& request) {
 /// The supervised compute nodes.
 struct LocalNodes {
   std::function<void(const std::string&)> report;  ///< See LocalNodeOptions.
+  std::stop_token stop;
   std::list<LocalNode> running{};
 
-  /// Starts the nodes and divides the cores among them.
+  /// Starts the nodes, divides the cores among them, and waits for them to join.
   void start(const UpRequest& request, const std::string& coordinator, const std::string& token) {
     // The nodes inherit OMP_NUM_THREADS, so each slot occupies that many cores.
     const int slots = std::max(1, usable_processors() / program::omp_num_threads().value_or(1));
@@ -98,6 +100,10 @@ struct LocalNodes {
                                             .token = token,
                                             .directory = local_nodes_directory(request),
                                             .report = report});
+    }
+    const TimePoint deadline = TimePoint::clock::now() + std::chrono::seconds(30);
+    for (LocalNode& node : running) {
+      node.await_start(deadline, stop);
     }
   }
 };
@@ -263,7 +269,7 @@ int run(const UpRequest& request, CoordinatorClient& /*link*/, const Console& co
     const std::lock_guard lock(console_mutex);
     console.notify(message);
   };
-  StartedCluster cluster{{report}};
+  StartedCluster cluster{{report, console.stop}};
   {
     const std::stop_callback on_stop(console.stop, [&] { coordinator.terminate(); });
     std::string web_ui_url;
