@@ -45,8 +45,9 @@ def _strategies(part: Record) -> Iterator[str]:
 def _replays(runs: list[Record]) -> str:
     def cells(run: Record) -> list[str]:
         slot_seconds = run["nodes"] * run["seconds"]
+        has_baseline = run["link_seconds_per_byte"] == runs[0]["link_seconds_per_byte"]  # One node on the same links.
         return [str(run["nodes"]), f"{8e-9 / run['link_seconds_per_byte']:g}", number(run["seconds"]),
-                f"{runs[0]['seconds'] / run['seconds']:.2f}", number(run["preparation_seconds"]),
+                f"{runs[0]['seconds'] / run['seconds']:.2f}" if has_baseline else "", number(run["preparation_seconds"]),
                 *(f"{run[key] / slot_seconds:.0%}" for key in ("compute_seconds", "transfer_seconds")),
                 number(run["coordinator_seconds"]),
                 *(number(run[key] / 1e6) for key in ("sent_bytes", "shard_bytes", "received_bytes"))]
