@@ -134,6 +134,7 @@ if(GRADMILL_PYTHON)
 endif()
 
 if(configuration STREQUAL "release")
+  add_subdirectory(journeys)
   add_subdirectory(soak)
   add_test(NAME layering COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/layering.sh ${PROJECT_SOURCE_DIR})
   add_test(NAME format COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/format.sh ${PROJECT_SOURCE_DIR})

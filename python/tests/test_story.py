@@ -1,14 +1,11 @@
-"""The tutorial's story in the CLI, Python and REST. web/tests/story_test.js covers the web UI."""
+"""The tutorial's story in Python and REST. tests/journeys follows the page itself."""
 
 import json
-import runpy
-import subprocess
 import urllib.request
 from pathlib import Path
 
 import pandas as pd
 import pytest
-from account import Account
 from harness import Deployment, wait_until
 
 import gradmill
@@ -45,33 +42,6 @@ def assert_warns_of_the_unit(statistics):
     warning = statistics["warnings"][0]
     assert warning["column"] == "body_mass_g"
     assert "check the unit" in warning["message"]
-
-
-def test_the_tutorial_prints_the_documented_output():
-    tutorial = runpy.run_path(ROOT / "tests/deploy/tutorial.py")
-    with Account() as user:
-        (user.directory / "data/penguins").symlink_to(ROOT / "data/penguins")
-        (user.directory / "build/release").mkdir(parents=True)
-        (user.directory / "build/release/bin").symlink_to(user.programs)
-        port = user.reserve_port()
-        script = (
-            tutorial["script"]()
-            .replace("scripts/quickstart", "")
-            .replace("gradmill up", "gradmill up --port 0 --http 0 --no-open")
-            .replace("gradmill serve", f"gradmill serve --port {port}")
-            .replace(":8080", f":{port}")
-        )
-        done = subprocess.run(
-            ["bash", "-c", script],
-            cwd=user.directory,
-            env=user.environment,
-            capture_output=True,
-            text=True,
-            check=False,
-        )
-    print(done.stdout)  # With pytest -s, for updating the page.
-    assert done.returncode == 0
-    tutorial["check"](done.stdout)
 
 
 def test_python(cluster, tmp_path):

@@ -15,16 +15,13 @@ from pathlib import Path
 
 import pytest
 
-import readme
-import tutorial
+import guides
 from artifacts import CACHE, ROOT, base_tree
+from sandbox import user_in_sandbox
 from servers.process import run
+from user import INHERITED
 
 PACKAGES = set((ROOT / "scripts/support/build-packages.txt").read_text().split())
-# The servers use fixed ports.
-PRIVATE_NETWORK = ("unshare", "--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh")
-# The settings with which this machine reaches PyPI and Hugging Face.
-INHERITED = re.compile(r"PIP_.*|HF_.*|SSL_CERT_.*|.*_CA_BUNDLE|.*_PROXY", re.IGNORECASE)
 
 
 def prepare(tree):
@@ -32,7 +29,7 @@ def prepare(tree):
     if not tree.exists():
         run(["cp", "--archive", base_tree("trixie"), tree], timeout=600)
         shutil.copytree("/usr/local/share/ca-certificates", tree / "usr/local/share/ca-certificates")
-        (tree / "etc/hosts").write_text("127.0.0.1 localhost\n127.0.1.1 box1\n")
+        (tree / "etc/hosts").write_text("127.0.0.1 localhost\n")
     listing = run(["git", "-C", ROOT, "ls-files", "-z", "--cached", "--others", "--exclude-standard"])
     for name in listing.split("\0"):
         source, copy = ROOT / name, tree / "gradmill" / name
@@ -42,13 +39,13 @@ def prepare(tree):
     return tree
 
 
-def run_inside(tree, *command, user=0, prefix=()):
+def run_inside(tree, *command, user=0):
     """Uses a PID namespace, so that no process or mount outlives the command."""
     enter = ["unshare", "--pid", "--kill-child", "--mount-proc", f"--root={tree}", "--wd=/gradmill", f"--setuid={user}"]
     with_sys = ["unshare", "--mount", "sh", "-c", 'mount --rbind /sys "$0/sys" && exec "$@"', tree]
     environment = {name: value for name, value in os.environ.items() if INHERITED.fullmatch(name)}
     environment |= {"HOME": "/root", "PATH": "/usr/sbin:/usr/bin"}
-    return subprocess.run([*prefix, *with_sys, *enter, *command], env=environment, stdin=subprocess.DEVNULL,
+    return subprocess.run([*with_sys, *enter, *command], env=environment, stdin=subprocess.DEVNULL,
                           capture_output=True, text=True)
 
 
@@ -108,19 +105,12 @@ def test_quickstart_prints_the_documented_results(shared_system):
 
 
 @pytest.mark.timeout(3600)
-def test_tutorial_prints_the_documented_results(shared_system):
-    installation = run_inside(shared_system, "scripts/support/install-build-packages", "curl")
+@pytest.mark.parametrize("name", ["docs/tutorial.md", "README.md"])
+def test_page(shared_system, tmp_path, name):
+    prerequisites = "scripts/support/install-build-packages curl"
+    if name == "README.md":
+        prerequisites += " && scripts/install --extras finetune && .venv/bin/pip install pandas"
+    installation = run_inside(shared_system, "sh", "-c", prerequisites)
     assert installation.returncode == 0, installation.stderr
-    shutil.rmtree(shared_system / "root/.local/state/gradmill", ignore_errors=True)  # From an earlier run.
-    result = run_inside(shared_system, "bash", "-c", tutorial.script(), prefix=PRIVATE_NETWORK)
-    assert result.returncode == 0, result.stdout + result.stderr
-    tutorial.check(result.stdout)
-
-
-@pytest.mark.timeout(3600)
-@pytest.mark.parametrize("script", [pytest.param(script, id=title) for title, script in readme.scripts()])
-def test_readme(shared_system, script):
-    readme.write_inputs(shared_system / "gradmill")
-    (shared_system / "gradmill/resnet50.safetensors").unlink(missing_ok=True)  # From an earlier run.
-    result = run_inside(shared_system, "bash", "-c", script, prefix=PRIVATE_NETWORK if readme.starts_servers(script) else ())
-    assert result.returncode == 0, result.stdout + result.stderr
+    with user_in_sandbox(tmp_path, shared_system, Path("/gradmill"), PATH="/usr/sbin:/usr/bin") as user:
+        guides.follow(name, user)

@@ -1,0 +1,421 @@
+"""What a reader brings to each page, does between its code blocks, and expects afterwards.
+
+A function gets the user and the page, and need not finish the page: the remaining blocks run after it. A page without a
+function runs with no preparation.
+"""
+
+import re
+
+import onnx
+import pandas as pd
+
+import inputs
+from page import Page
+
+GUIDES = {}
+
+
+def guide(name):
+    return lambda function: GUIDES.setdefault(name if name.endswith(".md") else f"docs/how-to/{name}.md", function)
+
+
+def follow(name, user):
+    """Follows the page `name`, a path in the repository, to its end."""
+    page = Page(name, user)
+    if name in GUIDES:
+        GUIDES[name](user, page)
+    page.follow()
+
+
+def use_printed_tokens(user, page):
+    """Replaces TOKEN with the token of the last command of the same kind that a server or `token create` printed."""
+    page.placeholders[r"(gradmill (join|login) \S+ --token) TOKEN"] = (
+        lambda match: f"{match[1]} " + user.printed(rf"gradmill {match[2]} \S+ --token (gm1\S+)"))
+
+
+def start_cluster(user, *names):
+    """Starts a coordinator on the default ports, and a node for each name."""
+    user.run("rm compute_nodes.txt\ngradmill-coordinator 9000 load-balancing --http 9080\nexport GRADMILL_COORDINATOR=127.0.0.1:9000")
+    for name in names:
+        user.run(f"gradmill-node 0 0 --name {name} --slots 1 --join 127.0.0.1:9000")
+    wait_for_nodes(user, len(names))
+
+
+def wait_for_nodes(user, count):
+    user.run(f"timeout 60 sh -c 'until [ $(gradmill node list | grep -c alive) -ge {count} ]; do sleep 0.2; done'")
+
+
+def define_frame(user):
+    """Defines the tables that the Python examples assume. `X` and `y` are numeric."""
+    user.python("""
+import pandas as pd
+frame = pd.read_csv("data/penguins/penguins.csv")
+labels = y = frame.pop("species")
+new_rows = frame[:5]
+X = frame.select_dtypes("number").apply(lambda column: (column - column.mean()) / column.std()).fillna(0).to_numpy()
+""")
+
+
+def readme_tables(user, page):
+    """Follows the README's examples on tables, from `gradmill train` to the Python package."""
+    inputs.write_customers(user.files, churn="Churn", test="Churn", new=None)
+    inputs.customers(label="late").to_parquet(user.files / "orders.parquet")
+    inputs.customers(5, label=None).to_excel(user.files / "new-orders.xlsx", sheet_name="March", index=False)
+    page.follow(until="AutoClassifier()")
+    assert (pd.read_csv(user.files / "predictions.csv").Churn == inputs.customers(seed=2).Churn).mean() > 0.75
+    assert len(pd.read_parquet(user.files / "predictions.parquet")) == 5
+    assert "log_loss" in (user.files / "report.html").read_text()
+    onnx.checker.check_model(user.files / "churn.onnx")
+    define_frame(user)
+    page.follow(until="flowers/train")
+    user.python("assert model.score(frame, labels) > 0.95")
+    user.stop_servers()
+
+
+@guide("README.md")
+def readme(user, page):
+    page.follow(until="churn.csv")
+    readme_tables(user, page)
+    inputs.write_flowers(user.files)
+    inputs.tickets().to_csv(user.files / "tickets.csv", index=False)
+    assert "dahlia" in page.follow(until="gradmill up")
+    use_printed_tokens(user, page)
+    page.follow(until="compute_node 9001")
+    user.stop_servers()
+    assert "final validation error: 0.364000" in page.follow(until="clicks.csv")
+    user.stop_servers()
+    inputs.write_customers(user.files, clicks="clicked")
+    user.run("gradmill up --host box1")
+    page.follow()
+    user.run("gradmill file get scores.parquet scores.parquet")
+    assert len(pd.read_parquet(user.files / "scores.parquet")) == 400
+
+
+@guide("docs/tutorial.md")
+def tutorial(user, page):
+    page.follow(until="rm penguins.csv", check=True)
+    user.stop_servers()
+
+
+@guide("backup")
+def backup(user, page):
+    inputs.write_customers(user.files, churn="Churn")
+    user.run("gradmill up --state-dir state\ngradmill train churn.csv --target Churn")
+    assert "model versions: 1" in page.follow(until="gradmill restore")
+    user.stop_servers()
+    page.follow(until="--skip-corrupt")
+    assert "champion" in user.run("gradmill model list churn")
+
+
+@guide("cluster")
+def cluster(user, page):
+    inputs.shrink_letters(user.files)
+    page.follow(until="make-certs")
+    user.stop_servers()
+    page.follow(until="# On head")
+    user.run("unset GRADMILL_COORDINATOR; cd certs")
+    assert "worker1:9001" in page.follow(until="node leave")
+    user.stop_servers()
+    user.run("cd ..\nexport GRADMILL_COORDINATOR=127.0.0.1:9000")
+    user.run("gradmill-node 9003 0 --name cy\ngradmill-coordinator 9000 load-balancing")
+    wait_for_nodes(user, 1)
+
+
+@guide("cpp")
+def cpp(user, page):
+    inputs.write_customers(user.files, churn="Churn", new=None)
+    page.follow(until="find_package")
+    project = "cmake_minimum_required(VERSION 3.25)\nproject(guide CXX)\nadd_executable(my_program main.cc)\n"
+    project += page.take("find_package") + "target_link_libraries(my_program PRIVATE gradmill::client)\n"
+    # Each example opens a scope within the previous one, whose variables it may use or declare again.
+    examples = [page.take(phrase) for phrase in ("add_column", "Model::load", "train_images", "Client cluster")]
+    body = "".join("{\n" + example for example in examples) + "}" * len(examples)
+    includes = "".join(re.findall(r"#include .*\n", body))
+    (user.files / "guide").mkdir()
+    (user.files / "guide/CMakeLists.txt").write_text(project)
+    (user.files / "guide/main.cc").write_text(f"""#include <iostream>
+{includes}
+int main() {{
+  std::vector<double> areas, prices;
+  std::vector<std::string_view> towns;
+  for (int row = 0; row < 200; ++row) {{
+    areas.push_back(40 + row * 37 % 160);
+    towns.push_back(row % 2 ? "Leeds" : "York");
+    prices.push_back(areas.back() * (3.5 + row % 2) + row % 7);
+  }}
+{re.sub(r"#include .*", "", body)}
+}}""")
+    (user.files / "new.csv").write_text("area,town\n80,Leeds\n")
+    inputs.write_flowers(user.files)
+    user.run("cmake -S guide -B guide/build -DCMAKE_PREFIX_PATH=~/.local && cmake --build guide/build\ngradmill up --host box1")
+    assert "houses@1" in user.run("GRADMILL_PYTHON=$PWD/.venv/bin/python guide/build/my_program")
+
+
+@guide("evaluate")
+def evaluate(user, page):
+    inputs.write_customers(user.files, churn="Churn", test="Churn")
+    user.run("gradmill train churn.csv --target Churn\ngradmill train churn.csv --target Churn --metric f1 --output tuned.safetensors")
+    user.python("""
+import gradmill, pandas as pd
+old, new = gradmill.load("churn.safetensors"), gradmill.load("tuned.safetensors")
+X_test = pd.read_csv("test.csv")
+y_test = X_test.pop("Churn")
+""")
+    assert "VERDICT" in page.follow()
+
+
+@guide("explain")
+def explain(user, page):
+    inputs.write_customers(user.files, churn="Churn", test="Churn")
+    user.run("gradmill train churn.csv --target Churn")
+    user.python('import gradmill, pandas as pd\nX_test = pd.read_csv("test.csv")\ny_test = X_test.pop("Churn")')
+    assert re.search(r"STD DEV\ntenure ", page.follow())
+
+
+@guide("files")
+def files(user, page):
+    inputs.write_customers(user.files, sales="churn", new=None)
+    user.run("gradmill up\ngradmill file put new.csv data/new.csv")
+    page.follow(until="file ls")
+    user.run("gradmill file put sales.csv data/sales.csv")
+    assert "store:data/sales.csv@2" in page.follow(until="file rm")
+    assert (user.files / "history/sales@1.csv").exists()
+
+
+@guide("fine-tune")
+def fine_tune(user, page):
+    inputs.write_flowers(user.files)
+    inputs.write_fashion_sample(user.home / "fashion", 1000)
+    user.run(f"mount --bind ~/fashion {inputs.FASHION}")
+    assert "dahlia" in page.follow(until="fashion-mnist")
+    assert float(re.search(r"rows correct: accuracy ([\d.]+)", page.follow(until="--strategy rounds"))[1]) > 0.6
+    user.run("gradmill up")
+
+
+@guide("full-disk")
+def full_disk(user, page):
+    inputs.write_customers(user.files, churn="Churn")
+    user.run("gradmill up\ngradmill file put churn.csv old.csv" + "\ngradmill train churn.csv --target Churn" * 2)
+
+
+@guide("high-availability")
+def high_availability(user, page):
+    inputs.shrink_letters(user.files)
+    page.follow(until="--rounds 500")
+    user.run(user.printed(r"^(export GRADMILL_COORDINATOR=\S+)"))
+    page.follow()
+    user.stop_servers()
+
+
+@guide("http")
+def http(user, page):
+    inputs.shrink_letters(user.files)
+    inputs.write_customers(user.files, table="Churn", new=None)
+    inputs.write_flowers(user.files)
+    user.run("""
+gradmill up
+gradmill train data/letters
+gradmill model import resnet50
+gradmill model import hf:distilbert/distilbert-base-uncased-finetuned-sst-2-english --model sentiment
+""")
+    assert "POSITIVE" in page.follow()
+    assert len(pd.read_csv(user.files / "predictions.csv")) == 400
+
+
+@guide("inject-faults")
+def inject_faults(user, page):
+    inputs.shrink_letters(user.files)
+    user.run("gradmill up")
+    first, second = re.findall(r"^[0-9a-f]{64}$", page.follow(), re.MULTILINE)
+    assert first == second
+
+
+@guide("install")
+def install(user, page):
+    page.follow(until="--extras", check=True)
+
+
+@guide("intervals")
+def intervals(user, page):
+    shops = inputs.customers(label=None).assign(revenue=lambda table: 3.5 * table.tenure + table.index % 17)
+    shops.to_csv(user.files / "shops.csv", index=False)
+    inputs.write_customers(user.files, new=None)
+    assert "revenue,lower,upper" in page.follow(until="predict_interval")
+    user.python('import gradmill, pandas as pd\nmodel, X_new = gradmill.load("shops.safetensors"), pd.read_csv("new.csv")')
+    page.follow()
+    user.python("assert (lower < upper).all()")
+
+
+@guide("jobs")
+def jobs(user, page):
+    inputs.shrink_letters(user.files)
+    start_cluster(user)  # Without a node, the job cannot end before the page resumes it.
+    page.follow(until="job resume")
+    user.run("gradmill job pause demo")
+    page.follow(until="--node")
+    for name in "ada", "grace":
+        user.run(f"gradmill-node 0 0 --name {name} --slots 1 --join 127.0.0.1:9000")
+    wait_for_nodes(user, 2)
+
+
+@guide("join")
+def join(user, page):
+    inputs.customers(label=None).assign(price=lambda table: 1.5 * table.tenure + table.index % 7).to_csv(
+        user.files / "houses.csv", index=False)
+    use_printed_tokens(user, page)
+    page.placeholders[r"^gradmill join .*"] = r"\g<0> --name box2"  # On box2, that is the default.
+    assert "on the cluster" in page.follow(until="/audit")
+    password = user.printed(r"user admin, password (\S+)")
+    user.run(f"TOKEN=$(curl -s --cacert ~/.config/gradmill/login/cluster-ca.crt -u admin:{password} "
+             """https://box1:9080/api/v1/tokens --json '{"name": "audit"}' | jq -r .secret)""")
+    assert '"ada"' in page.follow(until="token list")
+    user.run("gradmill user add ada --role operator")
+    page.placeholders["NAME"] = lambda _: user.printed(r"^(token-\w+) +- +node")
+
+
+@guide("models")
+def models(user, page):
+    inputs.shrink_letters(user.files)
+    user.run("gradmill up\ngradmill file put data/letters/validate_letters.txt test.csv")
+    assert "ocr@champion: version 1 (was 2)" in page.follow()
+
+
+@guide("monitor")
+def monitor(user, page):
+    user.run("""
+gradmill up
+gradmill train data/penguins/penguins.csv
+awk -F, -v OFS=, '$5 + 0 { $5 /= 1000 } 1' data/penguins/penguins.csv >kilograms.csv
+gradmill predict penguins@champion kilograms.csv >/dev/null
+""")
+    assert "check the unit" in page.follow(until="-u ada")
+    user.run("gradmill user add ada")
+    page.follow(until="scrape_configs")
+    user.run('curl -s -H "Authorization: Bearer $(cat token)" 127.0.0.1:9080/metrics | grep build_info')
+    configuration = page.take("scrape_configs") + page.take("tls_config") + page.take("rule_files")
+    (user.files / "prometheus.yml").write_text(configuration.replace("/usr/share/gradmill", "deploy/helm/gradmill/files"))
+    user.run("cp /etc/ssl/certs/ca-certificates.crt cluster-ca.crt\nbuild/prometheus/promtool check config prometheus.yml")
+
+
+@guide("predict")
+def predict(user, page):
+    inputs.write_customers(user.files, churn="Churn", test="Churn", new=None)
+    inputs.write_flowers(user.files)
+    user.run("gradmill train churn.csv --target Churn\ngradmill train flowers/train")
+    page.follow(until="job submit predict")
+    local = (user.files / "predictions.csv").read_text()
+    start_cluster(user, "box1", "box2")
+    user.run("gradmill model import churn.safetensors --model churn\ngradmill file put new.csv customers/part-0.csv")
+    page.follow(until="store:customers/")
+    assert (user.files / "predictions.csv").read_text() == local
+    assert re.search(r"^dahlia \{", page.follow(), re.MULTILINE)
+
+
+@guide("pretrained")
+def pretrained(user, page):
+    inputs.write_flowers(user.files)
+    inputs.tickets().to_csv(user.files / "tickets.csv", index=False)
+    reviews = pd.DataFrame({"review": ["What a wonderful garden!", "I want my money back."]})
+    reviews.to_csv(user.files / "reviews.csv", index=False)
+    reviews.to_csv(user.files / "reviews.txt", index=False, header=False)
+    user.run("cp -r flowers/test/dahlia photos")
+    user.python("""
+import torch, transformers
+name = "distilbert/distilbert-base-uncased-finetuned-sst-2-english"
+transformers.AutoTokenizer.from_pretrained(name).save_pretrained("fine-tuned")
+transformers.AutoModelForSequenceClassification.from_pretrained(name, num_hidden_layers=1).save_pretrained("fine-tuned")
+birds = torch.nn.Sequential(torch.nn.Conv2d(3, 4, 3), torch.nn.AdaptiveAvgPool2d(1), torch.nn.Flatten(), torch.nn.Linear(4, 2))
+torch.onnx.export(birds.eval(), torch.zeros(2, 3, 32, 32), "birds.onnx", dynamic_shapes=[{0: "batch"}], external_data=False)
+open("birds.txt", "w").write("robin\\nwren\\n")
+""")
+    page.follow(until="file put")
+    assert list(pd.read_csv(user.files / "sentiments.csv").label) == ["POSITIVE", "NEGATIVE"]
+    user.run("gradmill up" + "".join(f"\ngradmill model import {name}.safetensors --model {name}" for name in ("resnet50", "sentiment")))
+    page.follow(until="scripts/install")
+    user.stop_servers()
+
+
+@guide("python")
+def python(user, page):
+    inputs.write_customers(user.files, churn="Churn", new=None)
+    page.follow()
+    user.python("assert probabilities.shape == (400, 2) and network.score(X / 16, y) > 0.95")
+
+
+@guide("python-cluster")
+def python_cluster(user, page):
+    inputs.write_customers(user.files, churn="Churn")
+    user.run("gradmill up")
+    define_frame(user)
+    page.follow(until="tls_cert")
+    user.python("assert search.best_score_ > 0.9")
+    user.stop_servers()
+    tls = "--tls-cert certs/{0}.crt --tls-key certs/{0}.key --tls-ca certs/ca.crt".format
+    user.run(f"""
+scripts/make-certs certs --host box1
+gradmill-coordinator 9000 load-balancing --host 0.0.0.0 {tls("coordinator")}
+gradmill-node 9001 0 --join box1:9000 {tls("node")}
+""")
+    page.follow(until="register_model")
+    user.stop_servers()
+    user.run("gradmill up")
+    page.follow(until="cancel_job")
+    user.run("gradmill job submit train --data data/letters --no-wait")
+
+
+@guide("python-pretrained")
+def python_pretrained(user, page):
+    inputs.write_flowers(user.files)
+    inputs.tickets().to_csv(user.files / "tickets.csv", index=False)
+    user.run("gradmill up --host box1")
+    user.python('import glob, pandas as pd\ntickets, paths = pd.read_csv("tickets.csv"), glob.glob("flowers/test/*/*.jpg")')
+    page.follow()
+    user.python("""
+assert list(sentiment.predict(["we love you"])) == ["POSITIVE"] and embeddings.shape == (4, 2048)
+assert list(client.predict("flowers", ["photo.jpg"])) == ["dahlia"]
+""")
+
+
+@guide("secure")
+def secure(user, page):
+    user.run("gradmill up --state-dir first")
+    page.follow(until="make-certs certs\n")
+    user.stop_servers()
+    page.placeholders = {r"\bHOST\b": "box1", r"\bPID\b": "$(jobs -p %gradmill-coordinator)"}
+    page.follow()
+    user.run("curl -s --cacert certs/ca.crt -u ada https://127.0.0.1:9080/api/v1/tokens --json '{\"name\": \"tls\"}'")
+
+
+@guide("serve")
+def serve(user, page):
+    fruit = inputs.customers(label="kind").rename(columns={"tenure": "weight", "region": "colour", "day": "picked", "MonthlyCharges": "price"})
+    fruit.drop(columns=["customerID", "Contract"]).to_csv(user.files / "fruit.csv", index=False)
+    inputs.write_flowers(user.files)
+    user.run("gradmill train fruit.csv\ngradmill train flowers/train\ncp photo.jpg rose.jpg\ncp photo.jpg tulip.jpg")
+    page.follow(until="curl", check=True)
+    page.follow(until="rose.jpg")
+    user.stop_servers()
+    user.run("gradmill serve flowers")
+    assert page.follow(until="--token-file").count('"label": "dahlia"') == 2
+    user.stop_servers()
+    user.run("""
+openssl req -x509 -newkey ed25519 -noenc -subj /CN=fruit -addext subjectAltName=DNS:fruit.example.com -keyout tls.key -out tls.crt
+export CURL_CA_BUNDLE=$PWD/tls.crt
+""")
+    user.python("""
+import gradmill, requests
+model, records = gradmill.load("fruit.safetensors"), [{"weight": 12, "colour": "west", "picked": "2024-05-17", "price": 25}]
+""")
+    assert "'predictions'" in page.follow()
+
+
+@guide("train")
+def train(user, page):
+    inputs.write_customers(user.files, churn="Churn", recent="Churn", sales="sold")
+    inputs.customers(label="diagnosis").assign(patient_id=lambda table: table.index // 4).to_csv(user.files / "visits.csv", index=False)
+    inputs.customers(label="late").assign(damaged=lambda table: table.tenure > 50).to_csv(user.files / "orders.csv", index=False)
+
+
+@guide("troubleshoot")
+def troubleshoot(user, page):
+    user.run("gradmill up\ngradmill train data/penguins/penguins.csv")
