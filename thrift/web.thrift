@@ -298,11 +298,15 @@ struct JobOutputRequest {
 
 /**
  * Actual and predicted values of the first regression target, for an evenly spaced sample of up to
- * about 1000 rows. Their differences are rounded to two significant digits.
+ * about 1000 rows and for the rows with the most extreme residuals. Their differences are rounded
+ * to two significant digits.
  */
 struct Residuals {
   1: list<double> actual,
-  2: list<double> predicted
+  2: list<double> predicted,
+  3: i64 rows,          // The number of rows that were sampled from.
+  4: bool has_extremes  // True if the 10 lowest and the 10 highest residuals are certain to be
+                        // included. False for a model of version 0.3.
 }
 
 struct ClassCurvesRequest {

@@ -156,6 +156,18 @@ def test_large_data_gets_smaller_resamples(regressors):
     assert [value - lower, upper - value] == approx([1.96 * error] * 2, 0.3)
 
 
+def test_sampled_residuals_include_the_extremes(tmp_path):
+    data = table(3000, 4)[["a", "price"]]
+    data.loc[[1001, 2002], "price"] += [900, -700]  # An evenly spaced sample has neither row.
+    model = AutoRegressor(**SMALL).fit(data[["a"]], data.price)
+    errors = np.sort(data.price - model.predict(data))
+    sample = evaluate(model, data, n_resamples=0)["models"][0]["residual_sample"]
+    shown = np.sort(np.subtract(sample["actual"], sample["predicted"]))
+    ends = [*range(10), *range(-10, 0)]
+    assert shown[ends] == approx(errors[ends], abs=np.ptp(errors) / 100)
+    assert (len(shown), sample["rows"], sample["has_extremes"]) == (770, 3000, True)
+
+
 def test_stored_residuals_are_too_coarse_to_identify_rows(regressors, tmp_path):
     regressors[1].save(tmp_path / "m.safetensors")
     file = (tmp_path / "m.safetensors").read_bytes()

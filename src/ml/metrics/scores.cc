@@ -11,6 +11,24 @@ namespace {
 
 constexpr std::uint64_t kProbabilitiesKept = 1U << 20U;
 constexpr std::uint64_t kExamplesKept = 1000;
+constexpr std::size_t kExtremesPerEnd = 10;
+
+/// Inserts an (actual, predicted) pair into `extremes` if its residual belongs at either end.
+void keep_if_extreme(std::vector<std::pair<double, double>>& extremes,
+                     std::pair<double, double> row) {
+  const auto residual_of = [](std::pair<double, double> pair) { return pair.first - pair.second; };
+  const double residual = residual_of(row);
+  const bool is_full = extremes.size() == 2 * kExtremesPerEnd;
+  if (!std::isfinite(residual) ||
+      (is_full && residual >= residual_of(extremes[kExtremesPerEnd - 1]) &&
+       residual <= residual_of(extremes[kExtremesPerEnd]))) {
+    return;
+  }
+  extremes.insert(std::ranges::upper_bound(extremes, residual, {}, residual_of), row);
+  if (is_full) {
+    extremes.erase(extremes.begin() + kExtremesPerEnd);
+  }
+}
 
 Metrics finite_metrics(Metrics metrics) {
   std::erase_if(metrics, [](const auto& metric) { return !std::isfinite(metric.second); });
@@ -63,6 +81,8 @@ void Scores::add(std::span<const double> targets,
   targets_.resize(targets.size());
   if (rows_++ % example_every_ == 0) {
     examples_.emplace_back(targets.front(), predicted.front());
+  } else {
+    keep_if_extreme(extremes_, {targets.front(), predicted.front()});
   }
   for (std::size_t k = 0; k < targets.size(); ++k) {
     TargetSums& sums = targets_[k];

@@ -50,6 +50,9 @@ class Scores {
 
   /// Returns (actual, predicted) pairs of the first regression target for up to 1000 sampled rows.
   [[nodiscard]] const std::vector<std::pair<double, double>>& examples() const { return examples_; }
+  /// Returns such pairs for the rows outside examples() with the 10 lowest and the 10 highest
+  /// finite residuals, sorted by residual.
+  [[nodiscard]] const std::vector<std::pair<double, double>>& extremes() const { return extremes_; }
   /// Returns all metrics that are defined for the rows added so far.
   ///
   /// `auc` is a one-vs-rest macro average, as are `f1` and `average_precision` beyond two classes.
@@ -105,6 +108,7 @@ class Scores {
   std::vector<TargetSums> targets_;
   Confusions confusions_;
   std::vector<std::pair<double, double>> examples_;
+  std::vector<std::pair<double, double>> extremes_;
 };
 
 }  // namespace gradmill::ml

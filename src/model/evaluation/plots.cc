@@ -48,9 +48,11 @@ void snap_to_grid(PlotPoints& points, double ml::CurvePoint::*axis, int digits) 
 /// to its row.
 PlotPoints residual_points(const ml::Scores& scores) {
   PlotPoints points;
-  for (const auto& [actual, predicted] : scores.examples()) {
-    if (std::isfinite(actual - predicted)) {
-      points.push_back({predicted, actual - predicted});
+  for (const auto* const rows : {&scores.examples(), &scores.extremes()}) {
+    for (const auto& [actual, predicted] : *rows) {
+      if (std::isfinite(actual - predicted)) {
+        points.push_back({predicted, actual - predicted});
+      }
     }
   }
   if (!points.empty()) {
@@ -88,6 +90,7 @@ std::uint64_t stored_count(const nlohmann::json& value, std::uint64_t end = INT6
 Plots plots_of(const ml::Scores& scores, std::size_t classes) {
   constexpr std::size_t kCellsMax = 5000;
   Plots plots = {.rows = scores.rows(), .residuals = residual_points(scores)};
+  plots.has_extremes = !plots.residuals.empty();
   if (scores.confusions().size() <= kCellsMax) {
     plots.confusions = scores.confusions();
   }
@@ -104,6 +107,9 @@ Plots plots_of(const ml::Scores& scores, std::size_t classes) {
 
 std::string plots_text(const Plots& plots) {
   nlohmann::json stored = {{"rows", plots.rows}, {"residuals", flat_points(plots.residuals)}};
+  if (plots.has_extremes) {
+    stored["has_extremes"] = true;
+  }
   for (const auto& [index, curves] : plots.curves) {
     stored["classes"].push_back({index, curves.positives, curves.auc, curves.average_precision});
     stored["roc"].push_back(flat_points(curves.roc));
@@ -122,7 +128,8 @@ Plots stored_plots(const formats::ModelFile& model) try {
     return static_cast<std::uint32_t>(stored_count(value, model.problem.class_count()));
   };
   Plots plots = {.rows = stored_count(stored["rows"]),
-                 .residuals = paired_points(stored["residuals"])};
+                 .residuals = paired_points(stored["residuals"]),
+                 .has_extremes = stored["has_extremes"] == true};
   for (std::size_t n = 0; n < stored["classes"].size(); ++n) {
     const nlohmann::json& summary = stored["classes"].at(n);
     plots.curves[class_index(summary.at(0))] = {stored_count(summary.at(1)),
@@ -170,7 +177,10 @@ nlohmann::ordered_json residuals_json(const Plots& plots) {
     actual.push_back(value + residual);
     predicted.push_back(value);
   }
-  return {{"actual", actual}, {"predicted", predicted}};
+  return {{"actual", actual},
+          {"predicted", predicted},
+          {"rows", plots.rows},
+          {"has_extremes", plots.has_extremes}};
 }
 
 std::string importance_text(const ImportanceResult& importance, bool is_held_out) {

@@ -29,7 +29,10 @@ struct Plots {
   std::map<std::size_t, ml::ClassCurves> curves{};
   ml::Scores::Confusions confusions{};  ///< Empty if the matrix is very large.
   /// Actual minus predicted values of the first regression target, sorted by the predicted value.
+  /// Beyond about 1000 rows, they are a sample.
   std::vector<ml::CurvePoint> residuals{};
+  /// Whether `residuals` are known to include the lowest and the highest. False in files of 0.3.
+  bool has_extremes = false;
 };
 
 /// Summarises `scores` of `classes` classes in a bounded size. The result is reproducible.

@@ -75,9 +75,15 @@ export function ResidualPlot({ of }: { of: Api["Residuals"] }) {
   const points = of.predicted
     .map((prediction, n): [number, number] => [prediction, of.actual[n] - prediction])
     .sort((a, b) => a[0] - b[0]);
+  const sample = `A sample of ${number(points.length)} of ${number(of.rows)} rows`;
   return (
     <>
-      <h3>Residuals (one point per row; closer to 0 is better)</h3>
+      <h3>Residuals (closer to 0 is better)</h3>
+      <p class="hint">
+        {points.length === of.rows
+          ? "One point per row."
+          : `${sample}, which ${of.has_extremes ? "includes" : "may omit"} the largest errors.`}
+      </p>
       <Chart kind="scatter" x="predicted" y="actual minus predicted" series={[{ name: "residuals", points }]} />
     </>
   );
