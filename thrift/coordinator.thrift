@@ -258,9 +258,9 @@ struct JobSummary {
   22: string stage,
   23: i64 items,
   24: i64 items_done,
-  25: double queries_per_second,         // Tasks finished per second over the last 10 s; 0 unless
-                                         // the job is running.
-  26: double rows_per_second,            // The rows of those tasks per second.
+  25: double queries_per_second,         // The same as `rows_per_second`.
+  26: double rows_per_second,            // The query rate: rows finished per second over the last
+                                         // 10 s; 0 unless the job is running.
   28: double progress,
   27: optional double seconds_left,      // An estimate, once a running job has made progress.
   21: map<string, double> metrics,       // Validation metrics of the registered version, without

@@ -88,11 +88,10 @@ TEST_F(JobCommandsTest, ListFiltersByStateBeforeTheLimit) {
 }
 
 TEST_F(JobCommandsTest, ListShowsTheQueryRateAndTheTimeLeft) {
-  link_.summaries[0].queries_per_second = 2.5;
   link_.summaries[0].rows_per_second = 640;
   link_.summaries[0].__set_seconds_left(42);
   EXPECT_EQ(run({"job", "list"}), 0);
-  EXPECT_NE(out_.str().find("2.5     640  42 s"), std::string::npos) << out_.str();
+  EXPECT_NE(out_.str().find("640.0  42 s"), std::string::npos) << out_.str();
 }
 
 TEST_F(JobCommandsTest, ListShowsProgressWithinASingleFit) {
@@ -139,7 +138,7 @@ TEST_F(JobCommandsTest, ListPrintsTableOrJsonArray) {
           "-      2023-11-1"),
       0U)
       << line;
-  EXPECT_TRUE(line.ends_with("  1.2 s          -       -     -  diverged")) << line;
+  EXPECT_TRUE(line.ends_with("  1.2 s       -     -  diverged")) << line;
 
   EXPECT_EQ(run({"job", "ls", "--limit", "1", "--format", "json"}), 0);
   EXPECT_EQ(json().size(), 1U);

@@ -60,14 +60,14 @@ TEST_F(StatisticsCommands, JobStatsPrintTableOrJson) {
   link_.summaries.emplace_back().job_id = "j";
   EXPECT_EQ(run({"job", "stats", "latest"}), 0);
   EXPECT_EQ(link_.calls, (std::vector<std::string>{"jobs 1", "job statistics j"}));
-  EXPECT_EQ(
-      out_.str(),
-      "job j, running: 42 batches, 4200 rows in 4.00 s\n10.5 batches per second overall, 12.5 "
-      "over the last 10 s (1250.0 rows/s)\n"
-      "TIME        MEAN      SD      P50      P90      P95      P99\n"
-      "queue    1.20 ms  340 us  1.00 ms  2.00 ms  3.00 ms  4.00 ms\n"
-      "compute  1.25 us  100 ns   900 ns  2.00 us  3.00 us  4.00 us\n"
-      "total     500 ms    0 ns   500 ms   1.00 s   1.50 s    100 s\n");
+  EXPECT_EQ(out_.str(),
+            "job j, running: 42 batches, 4200 rows in 4.00 s\n"
+            "1050.0 rows per second overall (10.5 batches/s), "
+            "1250.0 over the last 10 s (12.5 batches/s)\n"
+            "TIME        MEAN      SD      P50      P90      P95      P99\n"
+            "queue    1.20 ms  340 us  1.00 ms  2.00 ms  3.00 ms  4.00 ms\n"
+            "compute  1.25 us  100 ns   900 ns  2.00 us  3.00 us  4.00 us\n"
+            "total     500 ms    0 ns   500 ms   1.00 s   1.50 s    100 s\n");
   EXPECT_EQ(run({"job", "stats", "j", "--format", "json"}), 0);
   EXPECT_EQ(json().at("job_id"), "j");
   EXPECT_EQ(json().at("kind"), "prediction");
@@ -85,8 +85,8 @@ TEST_F(StatisticsCommands, EndedJobOmitsCurrentRate) {
   link_.statistics_of_job.kind = "training";
   link_.statistics_of_job.__set_tasks(queries());
   EXPECT_EQ(run({"job", "stats", "j"}), 0);
-  EXPECT_EQ(out_.str().find(
-                "job j, succeeded: 42 tasks, 4200 rows in 4.00 s\n10.5 tasks per second overall\n"),
+  EXPECT_EQ(out_.str().find("job j, succeeded: 42 tasks, 4200 rows in 4.00 s\n"
+                            "1050.0 rows per second overall (10.5 tasks/s)\n"),
             0U)
       << out_.str();
   link_.statistics_of_job.__isset.tasks = false;

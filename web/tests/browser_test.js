@@ -324,13 +324,28 @@ describe("the web UI", () => {
     await inspect("predictions");
   });
 
+  it("shows equal query rates for prediction jobs with different batch sizes", async () => {
+    const sizes = { small: 1, large: 4 };
+    cluster.client("fault", "set", "all", "--delay-ms", "100");
+    const submit = ([job_id, batch_size]) =>
+      cluster.call("jobs:predict", JSON.stringify({ job_id, batch_size, model: MODEL, data_id: "store:homes.csv" }));
+    await Promise.all(Object.entries(sizes).map(submit));
+    await follow("Jobs");
+    const chart = page.getByRole("img", { name: /^rows.s by time: [4-9] points .*; [4-9] points/ });
+    const plotted = (await chart.getAttribute("aria-label")).match(/(?<=latest )[\d.]+/g);
+    const listed = (await cluster.call("jobs")).jobs.slice(0, 2).map((job) => job.queries_per_second);
+    for (const rates of [plotted, listed]) assert.ok(Math.max(...rates) / Math.min(...rates) < 1.5, String(rates));
+    for (const job of Object.keys(sizes)) cluster.client("job", "cancel", job);
+    cluster.client("fault", "clear", "all");
+  });
+
   it("shows changes made in another browser", async () => {
     await follow("Jobs");
     cluster.submitEndless("letters");
     cluster.submitEndless("rival");
     await see(/\d.* left/);
     await see("rival", card("Running jobs"));
-    await page.getByRole("img", { name: /^tasks.s by time.* [3-9] points of rival/ }).waitFor();
+    await page.getByRole("img", { name: /^rows.s by time.* [3-9] points of rival/ }).waitFor();
     await inspect("jobs");
     const other = await open("#/jobs/rival");
     for (const [button, state] of [

@@ -266,7 +266,6 @@ Table table_of_jobs(const std::vector<wire::JobSummary>& jobs) {
                  {"USER"},
                  {"ENDED"},
                  {"TIME", Table::Align::kRight},
-                 {"QUERIES/S", Table::Align::kRight},
                  {"ROWS/S", Table::Align::kRight},
                  {"LEFT", Table::Align::kRight},
                  {"REASON"}};
@@ -278,14 +277,13 @@ Table table_of_jobs(const std::vector<wire::JobSummary>& jobs) {
                           "REASON",
                           "PRIORITY",
                           "SUBMITTED",
-                          "ROWS/S",
                           "KIND",
                           "TIME",
                           "USER",
                           "MODEL"});
   for (const wire::JobSummary& job : jobs) {
     const bool predicts = job.__isset.prediction;
-    const bool has_rate = job.queries_per_second > 0;  // A long task would look like a stall.
+    const bool has_rate = job.rows_per_second > 0;  // A long task would look like a stall.
     table.add({job.job_id,
                job.kind,
                wire::enum_name(job.state),
@@ -301,8 +299,7 @@ Table table_of_jobs(const std::vector<wire::JobSummary>& jobs) {
                job.created_by,
                time_or_empty(job.ended),
                job.__isset.seconds ? elapsed_text(job.seconds) : "",
-               has_rate ? fmt::format("{:.1f}", job.queries_per_second) : "",
-               has_rate ? fmt::format("{:.0f}", job.rows_per_second) : "",
+               has_rate ? fmt::format("{:.1f}", job.rows_per_second) : "",
                job.__isset.seconds_left ? time_text(std::max(1.0, job.seconds_left)) : "",
                job.reason});
   }

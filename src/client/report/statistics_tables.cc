@@ -55,19 +55,24 @@ void write_text(std::ostream& to,
                 const wire::QueryStatistics& queries,
                 const Unit& unit,
                 bool is_active) {
-  const double all =
-      queries.seconds > 0 ? static_cast<double>(queries.queries) / queries.seconds : 0;
+  const auto overall = [&](std::int64_t count) {
+    return queries.seconds > 0 ? static_cast<double>(count) / queries.seconds : 0;
+  };
   if (queries.queries == 0) {
     to << (is_active ? "none so far\n" : "none\n");
     return;
   }
   to << count_text(queries.queries, unit.singular, unit.plural) << ", "
      << count_text(queries.rows, "row", "rows") << " in " << duration_text(queries.seconds)
-     << fmt::format("\n{:.1f} {} per second overall", all, unit.plural);
+     << fmt::format("\n{:.1f} rows per second overall ({:.1f} {}/s)",
+                    overall(queries.rows),
+                    overall(queries.queries),
+                    unit.plural);
   if (is_active) {
-    to << fmt::format(", {:.1f} over the last 10 s ({:.1f} rows/s)",
+    to << fmt::format(", {:.1f} over the last 10 s ({:.1f} {}/s)",
+                      queries.rows_per_second,
                       queries.queries_per_second,
-                      queries.rows_per_second);
+                      unit.plural);
   }
   to << '\n';
   Table table = {{"TIME"},

@@ -212,8 +212,7 @@ wire::JobSummary JobService::summary_of(const Job& job) {
   if (job.state == JobState::kRunning) {
     const QueryStatistics tasks =
         job_recorders_.statistics(job.id, Clock::now()).value_or(QueryStatistics{});
-    summary.queries_per_second = tasks.queries_per_second;
-    summary.rows_per_second = tasks.rows_per_second;
+    summary.queries_per_second = summary.rows_per_second = tasks.rows_per_second;
   }
   return summary;
 }

@@ -15,16 +15,16 @@ function RunningJobs({ jobs }: { jobs: string[] }) {
     { always: true, pause: 2000 },
   );
   const all = (data ?? []).flatMap(({ job_id, tasks }) => (tasks ? [{ job_id, ...tasks }] : []));
-  const rates = useMemo(() => Object.fromEntries(all.map((job) => [job.job_id, job.queries_per_second])), [data]);
+  // Fair sharing evens out rows, whereas the number of tasks also depends on each job's batch size.
+  const rates = useMemo(() => Object.fromEntries(all.map((job) => [job.job_id, job.rows_per_second])), [data]);
   return (
-    <Card title="Running jobs" hint="Throughput over the last ten seconds, and task latency.">
-      <RateChart unit="tasks/s" rates={rates} />
+    <Card title="Running jobs" hint="Query rates in rows per second over the last ten seconds, and task latency.">
+      <RateChart unit="rows/s" rates={rates} />
       <Table
         name="Throughput"
         rows={all}
         columns={{
           Job: (job) => job.job_id,
-          "#Tasks/s": (job) => number(job.queries_per_second, 3),
           "#Rows/s": (job) => number(job.rows_per_second, 3),
           "#Median": (job) => duration(job.total_seconds.p50),
           "#p95": (job) => duration(job.total_seconds.p95),

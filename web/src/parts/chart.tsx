@@ -145,7 +145,7 @@ export function Chart(props: Props) {
   }, [layout]);
   useEffect(() => plot.current!.setData(aligned([...background, ...series.map(({ points }) => points)])));
   const describe = ({ name, points }: Series) =>
-    `${points.length} points of ${name}${kind === "steps" && points.length ? `, latest ${format(points.at(-1)![1])}` : ""}`;
+    `${points.length} points of ${name}${["steps", "time"].includes(kind) && points.length ? `, latest ${format(points.at(-1)![1])}` : ""}`;
   const parts = [...series.map(describe), ...(props.kept ? [`kept ${x} ${props.kept}`] : [])];
   return <div class="chart" ref={box} role="img" aria-label={`${y} by ${x}: ${parts.join("; ")}`} />;
 }
