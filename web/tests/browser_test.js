@@ -167,6 +167,8 @@ describe("the web UI", () => {
     await tabTo(page.getByRole("button", { name: "Train" }));
     await page.keyboard.press("Enter");
     await find("[aria-label='actual minus predicted by predicted: 600 points of residuals']");
+    await see("One point per row");
+    await press("Predict");
     await see(/price: \d+/);
     await inspect("regression");
     cluster.client("model", "delete", `${MODEL}@3`); // It is also named after the table.

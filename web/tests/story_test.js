@@ -52,6 +52,8 @@ describe("the tutorial's story", () => {
   it("evaluates both versions", async () => {
     await follow("penguins@2");
     await card("Classification curves").locator("canvas").first().waitFor();
+    await press("Predict");
+    await see(/species: \w+/);
     await screenshot("web-ui", { fullPage: true, clip: { x: 0, y: 0, width: 1200, height: 1270 } });
     await upload("Upload a table", "test.csv", csv(TEST), card("Test on new data"));
     await page.waitForFunction((input) => input.value, await page.getByLabel("Stored data").elementHandle());

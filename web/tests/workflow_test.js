@@ -18,6 +18,7 @@ import {
   stopAll,
   upload,
 } from "./browser.js";
+import { ROOT } from "./cluster.js";
 
 const MODEL = "penguins";
 const chart = (name) => page.getByRole("img", { name }).waitFor();
@@ -81,6 +82,17 @@ describe("the work around a model", () => {
     const values = await fields.evaluateAll((all) => all.map(({ value }) => value));
     assert.ok(values.length === 4 && sample.some((line) => line.includes(values.join())), values.join());
     await inspect("diagnostics");
+  });
+
+  it("counts a prediction that the user asks for, but not the opening of the form", async () => {
+    const traffic = async () => {
+      const { requests, inputs } = await cluster.call(`models/${MODEL}@1/statistics`);
+      return [requests.queries, inputs?.rows ?? 0];
+    };
+    assert.deepEqual(await traffic(), [0, 0]); // The job's page and the model's page have shown the form.
+    await press("Predict");
+    await see(/species: \w+/);
+    assert.deepEqual(await traffic(), [1, 1]);
   });
 
   it("compares two versions on a table, in a report that hostile labels cannot script", async () => {
@@ -169,6 +181,21 @@ describe("the work around a model", () => {
     await press("Compare (2)");
     await see("validated on different rows");
     assert.deepEqual(await cells(/^target/), ["y", "species"]);
+  });
+
+  it("says that a residual plot is a sample, and whether it has the largest errors", async () => {
+    const rows = Array.from({ length: 1500 }, (_, n) => `${n % 97},${n === 1001 ? 900 : (n % 97) + (n % 13) / 4}`);
+    await follow("Train");
+    await upload("Choose a file", "outlier.csv", ["x,y", ...rows].join("\n"));
+    await expand("More options");
+    await page.getByLabel("Preset").selectOption("fast");
+    await press("Train");
+    await see("A sample of 770 of 1,500 rows, which includes the largest errors");
+    await inspect("residuals");
+    assert.ok(Math.max(...(await cluster.call("models/outlier/residuals")).actual) > 880);
+    cluster.client("model", "import", `${ROOT}/tests/data/version-0.3/outlier.safetensors`, "--model", "older");
+    await page.goto(`${cluster.url}/#/models/older`);
+    await see("A sample of 750 of 1,500 rows, which may omit the largest errors");
   });
 
   it("sizes a search to a time budget", async () => {

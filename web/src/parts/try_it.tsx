@@ -60,17 +60,18 @@ function rangeWarning({ name, range: [least, largest] }: Api["ModelColumn"], val
 function Fields({ model, example = {} }: Props & { example?: Record<string, string> }) {
   const start = ({ name, type, typical }: Api["ModelColumn"]) =>
     Object.hasOwn(example, name) ? example[name] : type === "number" ? String(+(+typical).toPrecision(14)) : typical;
-  const [row, setRow] = useState(() => Object.fromEntries(model.columns.map((column) => [column.name, start(column)])));
+  const [firstRow] = useState(() => Object.fromEntries(model.columns.map((column) => [column.name, start(column)])));
+  const [row, setRow] = useState(firstRow);
   const [threshold, setThreshold] = useState("");
-  const params = { query: threshold ? { threshold } : {} };
-  const { data, error } = useQuery(
-    () =>
-      unwrap(
-        api.POST("/api/v1/predictions", { params, body: { model: `${model.model}@${model.version}`, rows: [row] } }),
-      ),
-    [row, threshold],
-  );
+  // A prediction counts in the model's statistics and input monitoring, so only the user's action sends one.
+  const isUntouched = row === firstRow && !threshold;
   const isBlank = model.columns.every(({ name, type }) => type === "text" && !row[name]);
+  const params = { query: threshold ? { threshold } : {} };
+  const body = { model: `${model.model}@${model.version}`, rows: [row] };
+  const { data, error } = useQuery(
+    async () => (isUntouched || isBlank ? undefined : unwrap(api.POST("/api/v1/predictions", { params, body }))),
+    [row, threshold, isUntouched],
+  );
   const shown = useSlice(model.columns, 24);
   const field = ({ name, type, values, typical }: Api["ModelColumn"]) =>
     type === "category" && values.length <= MENU_VALUES_MAX ? (
@@ -109,6 +110,11 @@ function Fields({ model, example = {} }: Props & { example?: Record<string, stri
   return (
     <div>
       <div class="answer">
+        {isUntouched && !isBlank && (
+          <button class="main" onClick={() => setRow({ ...row })}>
+            Predict
+          </button>
+        )}
         {!isBlank && typeof data === "object" && <Prediction model={model} prediction={data.predictions[0]} />}
         <ErrorMessage error={error} />
       </div>
