@@ -34,8 +34,15 @@ interface Props {
   format?: (value: number) => string;
 }
 
+/** Pads like uPlot, but barely passes 1 unless the values do, so that an accuracy gets no ticks above 100%. */
+function paddedRange(_: uPlot, least: number | null, most: number | null): uPlot.Range.MinMax {
+  if (least === null || most === null) return [null, null];
+  const [low, high] = uPlot.rangeNum(least, most, 0.1, true) as [number, number];
+  return [low, most > 1 ? high : Math.min(high, 1 + 0.02 * (1 - low))];
+}
+
 const SCALES: Record<Props["kind"], uPlot.Scales> = {
-  steps: { x: { time: false, range: (_, __, last) => [0.5, Math.max(last, 2) + 0.5] } },
+  steps: { x: { time: false, range: (_, __, last) => [0.5, Math.max(last, 2) + 0.5] }, y: { range: paddedRange } },
   time: {
     x: { range: (_, first, last) => [first, Math.max(last, first + 30)] },
     y: { range: (_, __, most) => [0, 1.1 * most || 1] },

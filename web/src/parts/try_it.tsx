@@ -166,9 +166,10 @@ function ImageField({ model }: Props) {
 export function TryIt({ version }: { version: string }) {
   const { data, error } = useColumns(version);
   const mayReadData = useMayOperate();
+  const hasExample = mayReadData && !!data && data.backbone?.input !== "image";
   const example = useQuery(
-    async () => (mayReadData ? unwrap(api.GET("/api/v1/models/{model}/example", modelParams(version))) : undefined),
-    [version],
+    async () => (hasExample ? unwrap(api.GET("/api/v1/models/{model}/example", modelParams(version))) : undefined),
+    [version, hasExample],
   );
   if (data?.backbone?.input === "image")
     return (
@@ -181,6 +182,7 @@ export function TryIt({ version }: { version: string }) {
     <Card
       title="Try it"
       hint={
+        data &&
         !example.stale &&
         `Starts from ${example.data ? "a row of the data" : "typical values"}. The prediction updates as you type.`
       }
