@@ -88,7 +88,8 @@ struct DataRequest {
 enum LearningTask { UNKNOWN = 0, CLASSIFICATION = 1, REGRESSION = 2 }
 
 struct DescribeDataRequest {
-  1: string data_id,              // A table, or store:PREFIX/ with a folder of images per class.
+  1: string data_id,              // A table, or store:PREFIX/ with IDX files or a folder of
+                                  // images per class.
   2: map<string, string> options  // The column and file format options; see TrainDataRequest.
 }
 
@@ -136,7 +137,7 @@ struct TrainDataRequest {
   1: string job_id,         // Chosen by the client, or random if empty. Resubmitting an ID refers
                             // to the existing job.
   2: string data_id,        // A table, as store:NAME or store:NAME@VERSION; or store:PREFIX/,
-                            // which holds tables or a folder of images per class.
+                            // which holds tables, IDX files or a folder of images per class.
   3: map<string, string> options,  // In JSON, each training option is a field of its own.
   4: string validation_id,  // Other stored data to use as the validation set.
   5: string model,          // The name under which to register the model. Defaults to the name of
@@ -351,7 +352,8 @@ struct ModelImportance {
 
 struct EvaluationRequest {
   1: list<string> models,   // Up to 10 model references. The others are compared with the first.
-  2: string data_id,        // A stored table with labels, or store:PREFIX/ with a folder per class.
+  2: string data_id,        // A stored table or IDX file with labels, or store:PREFIX/ with a
+                            // folder per class.
   3: string by,             // A column with up to 100 values, which each get results of their own.
   4: string weight,         // The column of sample weights. Defaults to the one used in training.
   5: i32 resamples = 1000,  // The maximum number of bootstrap resamples; 0 omits the intervals.

@@ -5,6 +5,9 @@
 
 #include "base/lru_cache.h"
 #include "coordinator/api/job_submission.h"
+#include "engine/read/blob_files.h"
+#include "engine/read/idx_images.h"
+#include "table/read/array_table.h"
 
 namespace gradmill::coordinator::web {
 namespace {
@@ -43,6 +46,34 @@ std::size_t count_lines(table::ByteInput input) {
   return lines;
 }
 
+/// Reads the images of a stored IDX file, with the labels of its newest label file, if any.
+engine::ItemSet stored_idx_images(FileStore& store,
+                                  const std::string& reference,
+                                  std::vector<FileRef>* versions) {
+  engine::FileContents contents;
+  const auto add = [&](const FileRef& ref) {
+    const FileManifest file = store.open(ref);
+    contents[file.info.name] = file.extents;
+    if (versions != nullptr) {
+      versions->push_back(file.info.ref());
+    }
+  };
+  const FileRef images = parse_file_ref(reference);
+  add(images);
+  const engine::BlobFiles files(contents,
+                                [&](const BlobRef& chunk) { return store.read_chunk(chunk); });
+  require_input(engine::is_idx_image_file(images.name, files),
+                quoted_value(reference, 200) +
+                    " is neither an IDX file nor a folder of images; expected store:PREFIX/");
+  for (const std::string& labels : table::label_file_paths(images.name)) {
+    if (const auto first = store.list(labels, "", 1); !first.empty() && first[0].name == labels) {
+      add(first[0].ref());
+      break;
+    }
+  }
+  return engine::read_idx_images(images.name, files);
+}
+
 }  // namespace
 
 void check_item_count(std::size_t items) {
@@ -54,15 +85,16 @@ void check_item_count(std::size_t items) {
 }
 
 engine::PredictionInput stored_images(FileStore& store,
-                                      const std::string& folder,
+                                      const std::string& data_id,
                                       std::size_t limit,
                                       std::vector<FileRef>* versions) {
-  if (!folder.ends_with('/')) {
-    throw invalid_input(quoted_value(folder, 200) +
-                        " is not a folder of images; expected store:PREFIX/");
+  if (!data_id.ends_with('/')) {
+    engine::ItemSet items = stored_idx_images(store, data_id, versions);
+    items.resize(limit > 0 ? std::min(limit, items.size()) : items.size());
+    return {.items = std::move(items)};
   }
   const std::string prefix =
-      folder.substr(folder.starts_with(kStoreScheme) ? kStoreScheme.size() : 0);
+      data_id.substr(data_id.starts_with(kStoreScheme) ? kStoreScheme.size() : 0);
   check_file_name(prefix.substr(0, prefix.size() - 1));
   const auto chunks = std::make_shared<ChunkCache>(4 * kFileChunkBytesMax);
   engine::ItemSet items;

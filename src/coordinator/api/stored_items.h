@@ -12,10 +12,11 @@
 
 namespace gradmill::coordinator::web {
 
-/// Lists the images below `[store:]PREFIX/`, labelled by their folders. `store` must outlive the
-/// items. Throws Error(kNotFound) if there are none. Appends their files to `versions`, if set.
+/// Lists the images below `[store:]PREFIX/`, labelled by their folders, or reads those of an IDX
+/// file, for which the caller must hold a reservation. `store` must outlive the items. Throws
+/// Error(kNotFound) if there are none. Appends their files to `versions`, if set.
 [[nodiscard]] engine::PredictionInput stored_images(FileStore& store,
-                                                    const std::string& folder,
+                                                    const std::string& data_id,
                                                     std::size_t limit = 0,
                                                     std::vector<FileRef>* versions = nullptr);
 

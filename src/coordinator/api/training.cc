@@ -3,6 +3,7 @@
 #include "coordinator/api/backbones.h"
 #include "coordinator/api/job_submission.h"
 #include "engine/pipeline/submission.h"
+#include "protocol/backbone_name.h"
 #include "protocol/model_name.h"
 #include "table/table_codec.h"
 #include "wire/job_convert.h"
@@ -96,11 +97,16 @@ wire::JobAccepted submit_training(Call& call, const wire::TrainDataRequest& requ
 
 wire::DataDescription describe_stored_images(Call& call, const wire::DescribeDataRequest& request) {
   const std::string path = stored_path(request.data_id);
-  const std::optional<table::Schema> schema = engine::describe_image_folders(
-      {{path}}, engine::parse_training_options(request.options), coordinator_resolvers(call, {}));
+  engine::TrainingOptions options = engine::parse_training_options(request.options);
+  options.backbone = default_image_backbone();  // IDX files are then images, not tables.
+  // A small IDX file can expand to a gigabyte of pixels.
+  const Uploads::Reservation reservation(call.backend.uploads, call.caller(), UINT64_MAX);
+  const std::optional<table::Schema> schema =
+      engine::describe_image_folders({{path}}, options, coordinator_resolvers(call, {}));
   if (!schema) {
-    throw invalid_input(quoted_name(path) +
-                        " has no folders of images; to describe a table, name its file");
+    throw invalid_input(
+        quoted_name(path) +
+        " has no folders of images or IDX files; to describe a table, name its file");
   }
   wire::DataDescription description;
   description.file.data_id = path;

@@ -33,8 +33,7 @@ class JobCreator {
 
   std::optional<table::Schema> describe(DataPaths paths) {
     const FileSystemOf files_of = open_paths(paths);
-    const std::optional<ImageSet> images =
-        find_image_set(paths, !options_.columns.label.empty(), files_of);
+    const std::optional<ImageSet> images = find_images(paths, files_of);
     if (!images) {
       return std::nullopt;
     }
@@ -44,15 +43,8 @@ class JobCreator {
 
   TrainingJob operator()(DataPaths paths) {
     const FileSystemOf files_of = open_paths(paths);
-    if (std::optional<ImageSet> images =
-            find_image_set(paths, !options_.columns.label.empty(), files_of)) {
+    if (std::optional<ImageSet> images = find_images(paths, files_of)) {
       return (*this)(*std::move(images));
-    }
-    // Without these options, an IDX file is a table of pixels.
-    if (options_.trains_image_network() || !options_.backbone.empty()) {
-      if (std::optional<ImageSet> images = find_idx_images(paths, files_of)) {
-        return (*this)(*std::move(images));
-      }
     }
     manifest_.files = find_data_files(paths, files_of);
     require_table_options();
@@ -121,6 +113,17 @@ class JobCreator {
   }
 
  private:
+  [[nodiscard]] std::optional<ImageSet> find_images(const DataPaths& paths,
+                                                    const FileSystemOf& files_of) const {
+    std::optional<ImageSet> images =
+        find_image_set(paths, !options_.columns.label.empty(), files_of);
+    // Without these options, an IDX file is a table of pixels.
+    if (!images && (options_.trains_image_network() || !options_.backbone.empty())) {
+      return find_idx_images(paths, files_of);
+    }
+    return images;
+  }
+
   [[nodiscard]] bool is_stored(const std::string& path) const {
     return resolvers_.stored_file && path.starts_with(kStoreScheme);
   }

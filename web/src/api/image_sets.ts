@@ -1,4 +1,5 @@
-// Stores folders of images as images/NAME/train/CLASS/FILE and images/NAME/validation/CLASS/FILE.
+// Stores folders of images as images/NAME/train/CLASS/FILE and images/NAME/validation/CLASS/FILE, and IDX
+// files as images/NAME/FILE.
 import { baseName } from "../text";
 import { listFiles, putFile } from "./files";
 import { loadStored, saveStored } from "./storage";
@@ -20,6 +21,8 @@ const isHidden = (name: string) => /(^|\/)\./.test(name);
 const isAnnotation = (name: string) => /\.(txt|md|csv|json|xml|db)$/i.test(name);
 export const isImageName = (name: string) =>
   /\.(jpe?g|jfif|png|webp|avif|hei[cf]|gif|bmp|tiff?)$/i.test(name) && !isHidden(name);
+/** Returns whether a name is that of an image or label file in the format of MNIST. */
+export const isIdxName = (name: string) => /idx[13]-ubyte(\.gz)?$/.test(name) && !isHidden(name);
 
 /** Returns whether a file is named like an image, or the browser can decode it. */
 async function isImage(file: File) {
@@ -35,10 +38,12 @@ async function isImage(file: File) {
 /** Returns the files that this browser left out when it uploaded the set at `prefix`. */
 export const skippedFiles = (prefix: string) => loadStored<{ count: number; example: string }>(`skipped ${prefix}`);
 
-/** Returns the prefix of the image set that a stored image belongs to. A set or a class may be named "train". */
+/** Returns the prefix of the image set that a stored file belongs to. A set or a class may be named "train". */
 export const imageSetOf = (name: string) =>
-  (name.match(/^(images\/(?:upload-\d+\/)?[^/]+\/)(train|validation)\/[^/]+\//) ??
-    name.match(/^(.+?\/)train\/(?!(train|validation|valid|val|test)\/[^/]+\/)[^/]+\//))?.[1];
+  isIdxName(name)
+    ? name.match(/^.+\//)?.[0]
+    : (name.match(/^(images\/(?:upload-\d+\/)?[^/]+\/)(train|validation)\/[^/]+\//) ??
+        name.match(/^(.+?\/)train\/(?!(train|validation|valid|val|test)\/[^/]+\/)[^/]+\//))?.[1];
 
 /** Lists the files of dropped entries recursively. */
 export async function filesBelow(entries: FileSystemEntry[]): Promise<ChosenFile[]> {
@@ -110,8 +115,33 @@ async function putFiles(prefix: string, files: ChosenFile[], onProgress: OnProgr
   await Promise.all(Array.from({ length: PARALLEL_UPLOADS }, send)).finally(() => (queue.length = 0));
 }
 
-/** Uploads the images and returns the prefix of their set. Throws unless there are two classes. */
+/** Uploads the IDX files of one folder. The coordinator decides which of them to train on, as for the CLI. */
+async function uploadIdxFiles(chosen: ChosenFile[], onProgress: OnProgress) {
+  const folderOf = ({ path }: ChosenFile) => path.slice(0, -1).join("/");
+  if (new Set(chosen.map(folderOf)).size > 1) throw new Error("the IDX files are in several folders; choose one");
+  if (!["idx3", "idx1"].every((kind) => chosen.some(({ file }) => file.name.includes(kind))))
+    throw new Error(
+      "choose an IDX image file together with its label file, such as train-images-idx3-ubyte and train-labels-idx1-ubyte",
+    );
+  const prefix = await unusedFolder("images", chosen[0].path.length > 1 ? chosen[0].path[0] : "idx");
+  await putFiles(
+    prefix,
+    chosen.map(({ file }) => ({ path: [file.name], file })),
+    onProgress,
+  );
+  return prefix;
+}
+
+/** Returns the names of the IDX image files directly below `prefix`. */
+export async function storedIdxImages(prefix: string) {
+  const { files } = await listFiles({ prefix, folders: true, cursor: "", limit: 100 });
+  return files.map(({ name }) => name).filter((name) => isIdxName(name) && baseName(name).includes("idx3"));
+}
+
+/** Uploads IDX files or else images, and returns the prefix of their set. Throws if they cannot be trained on. */
 export async function uploadImageSet(chosen: ChosenFile[], onProgress: OnProgress) {
+  const idxFiles = chosen.filter(({ path }) => isIdxName(path.join("/")));
+  if (idxFiles.length) return uploadIdxFiles(idxFiles, onProgress);
   const { images, skipped } = await findImages(chosen);
   const hasRoot = new Set(images.map(({ path }) => path[0])).size === 1;
   const { files, classes } = arrange(hasRoot ? withoutRoot(images) : images);

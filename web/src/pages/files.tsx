@@ -4,7 +4,7 @@ import { useState } from "preact/hooks";
 import { api, unwrap, type Api } from "../api/client";
 import { downloadUrl, listFiles, storeReference } from "../api/files";
 import { useAction, useMayOperate, usePages, useQuery } from "../api/hooks";
-import { isImageName } from "../api/image_sets";
+import { isIdxName, isImageName } from "../api/image_sets";
 import { Card, ErrorMessage, Form, KeyValues, Pager, Table, Title, Warning } from "../parts/basics";
 import { FileUpload } from "../parts/file_upload";
 import { baseName, bytes, date, link } from "../text";
@@ -22,7 +22,7 @@ const actionsOf = (file: FileInfo) => (
     <a download={baseName(file.name)} href={downloadUrl(file)}>
       Download
     </a>
-    {!isImageName(file.name) && (
+    {!isImageName(file.name) && !isIdxName(file.name) && (
       <>
         {" · "}
         <a href={link("train", storeReference(file))}>Train</a>

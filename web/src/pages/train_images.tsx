@@ -2,7 +2,7 @@
 import { useState } from "preact/hooks";
 import { api, unwrap, type Api, type Training } from "../api/client";
 import { useAction, useQuery } from "../api/hooks";
-import { countClasses, extendImageSet, skippedFiles, type ChosenFile } from "../api/image_sets";
+import { countClasses, extendImageSet, skippedFiles, storedIdxImages, type ChosenFile } from "../api/image_sets";
 import { checkExtras, usePreparation } from "../api/preparations";
 import { saveStored, useStoredState } from "../api/storage";
 import { optionCaption } from "../messages";
@@ -14,7 +14,7 @@ import { baseName, link, number } from "../text";
 /** This choice is not a valid model name, so it cannot be mistaken for a backbone. */
 const SMALL_CNN = "@cnn";
 const ARCHITECTURES: [string, string][] = [
-  ["", "DINOv2-small (default)"],
+  ["", "DINOv2-small"],
   ["resnet18", "ResNet-18"],
   ["resnet50", "ResNet-50"],
   ["mobilenet", "MobileNetV2"],
@@ -78,22 +78,26 @@ function AddImages({ prefix, labels, onChange }: { prefix: string; labels: strin
   );
 }
 
-/** `id` is store:PREFIX/, with the folders train and, optionally, validation. */
+/** `id` is store:PREFIX/, with IDX files, or with the folders train and, optionally, validation. */
 export function TrainImagesPage({ id }: { id: string }) {
   const prefix = id.replace(/^store:/, "");
   const name = baseName(prefix.slice(0, -1));
   const [revision, setRevision] = useState(0);
   const { data, error } = useQuery(
-    () => Promise.all([countClasses(`${prefix}train/`), countClasses(`${prefix}validation/`)]),
+    () => Promise.all([countClasses(`${prefix}train/`), countClasses(`${prefix}validation/`), storedIdxImages(prefix)]),
     [revision],
   );
-  const { data: description } = useQuery(
+  const { data: description, error: unreadable } = useQuery(
     () => unwrap(api.POST("/api/v1/data/{data_id}:describe", { params: { path: { data_id: id } }, body: {} })),
     [revision],
   );
-  const [training, validation] = data ?? [];
+  const [folders, validation, idxFiles] = data ?? [];
+  const isIdx = !!idxFiles?.length;
+  const training = isIdx ? new Map(description?.schema?.classes.map(({ value, rows }) => [value, rows])) : folders;
   const classes = useSlice([...(training?.keys() ?? [])], 20);
-  const [backbone, setBackbone] = useStoredState(`backbone ${id}`, "");
+  const [chosenBackbone, setBackbone] = useStoredState<string | null>(`backbone ${id}`, null);
+  // IDX files have very many tiny images, for which a pretrained backbone would take hours.
+  const backbone = chosenBackbone ?? (isIdx ? SMALL_CNN : "");
   const [options, setOptions] = useStoredState<Training>(`training options ${id}`, {});
   const [wantsFineTuning, setFineTuning] = useStoredState(`fine-tuning ${id}`, false);
   const isTunable = !NOT_TUNABLE.includes(backbone);
@@ -113,7 +117,7 @@ export function TrainImagesPage({ id }: { id: string }) {
       ...options,
       model,
       ...(backbone === SMALL_CNN ? { architecture: "cnn" } : { backbone: source, fine_tune: fineTunes || undefined }),
-      data_id: `${id}train/`,
+      data_id: isIdx ? id : `${id}train/`,
       validation_id: validation?.size ? `${id}validation/` : "",
     };
     const job = await unwrap(api.POST("/api/v1/jobs", { body }));
@@ -182,7 +186,7 @@ export function TrainImagesPage({ id }: { id: string }) {
           onChange={setOptions}
         />
         <PreparationProgress of={preparation.running} />
-        <ErrorMessage error={error ?? action.error ?? missingExtra(extras.data, trainsNetwork)} />
+        <ErrorMessage error={error ?? action.error ?? unreadable ?? missingExtra(extras.data, trainsNetwork)} />
       </Card>
       <Card
         title="Classes"
@@ -206,12 +210,14 @@ export function TrainImagesPage({ id }: { id: string }) {
           columns={{
             Class: (label) => label,
             "#Training": (label) => number(training?.get(label)),
-            "#Validation": (label) => number(validation?.get(label) ?? 0),
+            "#Validation": !isIdx && ((label) => number(validation?.get(label) ?? 0)),
           }}
         />
         <Pager {...classes} />
       </Card>
-      <AddImages prefix={prefix} labels={[...(training?.keys() ?? [])]} onChange={() => setRevision(revision + 1)} />
+      {!isIdx && (
+        <AddImages prefix={prefix} labels={[...(training?.keys() ?? [])]} onChange={() => setRevision(revision + 1)} />
+      )}
     </>
   );
 }

@@ -3,7 +3,7 @@ import { useEffect, useState } from "preact/hooks";
 import { api, sendFile, unwrap, type Api } from "../api/client";
 import { listFiles, storeReference } from "../api/files";
 import { useAction, usePages } from "../api/hooks";
-import { filesBelow, imageSetOf, isImageName, uploadImageSet, type ChosenFile } from "../api/image_sets";
+import { filesBelow, imageSetOf, isIdxName, isImageName, uploadImageSet, type ChosenFile } from "../api/image_sets";
 import { checkExtras } from "../api/preparations";
 import { loadStored, saveStored } from "../api/storage";
 import { Card, FileButton, FilesButton, Pager, Table, Title, ErrorMessage, Warning } from "../parts/basics";
@@ -21,7 +21,7 @@ async function listSources({ cursor, limit }: { cursor: string; limit: number })
   for (let size = limit; next !== null && sources.size < limit; size = Math.min(4 * size, 1000)) {
     const page = await listFiles({ cursor: next, limit: size });
     for (const file of page.files) {
-      const isImageSet = isImageName(file.name);
+      const isImageSet = isImageName(file.name) || isIdxName(file.name);
       const name = isImageSet ? imageSetOf(file.name) : file.name;
       if (name) sources.set(name, { ...file, name, isImageSet });
     }
@@ -67,7 +67,7 @@ export function UploadPage() {
   const [isOver, setOver] = useState(false);
   // Images wait here until the user accepts what the cluster cannot do with them.
   const [held, setHeld] = useState<{ files: ChosenFile[]; limits: string[] }>();
-  const upload = (file: File) =>
+  const uploadTable = (file: File) =>
     act(async () => {
       const stored = await sendFile<Api["DataFile"]>(`/api/v1/data?name=${encodeURIComponent(file.name)}`, file, {
         onProgress: setShare,
@@ -96,9 +96,12 @@ export function UploadPage() {
       saveStored(ACCEPTED_LIMITS, limits);
       location.hash = link("train", `store:${await uploadImageSet(await files, setShare)}`);
     });
+  const upload = (file: File) =>
+    isIdxName(file.name) ? uploadImages([{ path: [file.name], file }]) : uploadTable(file);
   const accept = ({ items, files }: DataTransfer) => {
     const entries = Array.from(items).flatMap((item) => item.webkitGetAsEntry() ?? []);
-    if (entries.some((entry) => entry.isDirectory || isImageName(entry.name))) uploadImages(filesBelow(entries));
+    if (entries.some((entry) => entry.isDirectory || isImageName(entry.name) || isIdxName(entry.name)))
+      uploadImages(filesBelow(entries));
     else if (files[0]) upload(files[0]);
   };
   // Accept drops anywhere in the window. Otherwise a near miss makes the browser open the file.
@@ -125,6 +128,7 @@ export function UploadPage() {
           <div class="row">
             <FileButton main text="Choose a file" onFile={upload} />
             <FilesButton folder text="Choose a folder of images" onFiles={uploadImages} />
+            <FilesButton text="Choose IDX files" onFiles={uploadImages} />
             <button onClick={openSample}>Use a sample data set</button>
           </div>
         )}
@@ -133,7 +137,7 @@ export function UploadPage() {
           <br />
           Numbers, categories, dates, text and missing values are supported.
           <br />
-          For images, use one folder per class.
+          For images, use one folder per class, or IDX files of images and labels, as in MNIST.
         </p>
       </div>
       <ErrorMessage error={error} />

@@ -2,6 +2,7 @@
 import { useState } from "preact/hooks";
 import { api, jobParams, unwrap, type Api } from "../api/client";
 import { useAction, useQuery } from "../api/hooks";
+import { isIdxName, storedIdxImages } from "../api/image_sets";
 import { loadStored } from "../api/storage";
 import { baseName, link, number, percent, sentence } from "../text";
 import { Card, ErrorMessage, Form, Pager, Table, Warning } from "./basics";
@@ -109,22 +110,32 @@ function Review({ id }: { id: string }) {
   );
 }
 
-/** Runs an image classifier on a stored folder of labelled images, and shows its mistakes. */
+/** Runs an image classifier on stored, labelled images, and shows its mistakes. */
 export function MisclassifiedImages({ model }: { model: Api["ModelDetails"] }) {
   const { act, busy, error } = useAction();
   const [job, setJob] = useState<Api["JobAccepted"]>();
-  if (model.backbone?.input !== "image" || !model.labels.length) return null;
+  const classifiesImages = model.backbone?.input === "image" && model.labels.length > 0;
   const trainedOn = loadStored<string>(`table of ${model.job_id}`)?.replace(/^store:/, "") ?? `images/${model.model}/`;
-  const review = async (folder: string) => {
-    const body = { model: `${model.model}@${model.version}`, data_id: folder.replace(/\/?$/, "/"), labelled: true };
+  const { data: heldOut } = useQuery(async () => {
+    const idxFiles = classifiesImages && model.job_id ? await storedIdxImages(trainedOn) : [];
+    if (idxFiles.length) return idxFiles.find((name) => !baseName(name).startsWith("train"));
+    return model.job_id && `${trainedOn}validation/`;
+  }, [trainedOn]);
+  if (!classifiesImages) return null;
+  const review = async (images: string) => {
+    const data_id = isIdxName(images) ? images : images.replace(/\/?$/, "/");
+    const body = { model: `${model.model}@${model.version}`, data_id, labelled: true };
     setJob(await unwrap(api.POST("/api/v1/jobs:predict", { body })));
   };
   return (
-    <Card title="Misclassified images" hint="Classifies a stored folder that has one subfolder per class.">
-      <Form onSubmit={({ folder }) => act(() => review(folder))}>
+    <Card
+      title="Misclassified images"
+      hint="Classifies a stored folder that has one subfolder per class, or a stored IDX file."
+    >
+      <Form onSubmit={({ images }) => act(() => review(images))}>
         <label>
-          Stored folder
-          <input name="folder" required size={36} defaultValue={model.job_id && `${trainedOn}validation/`} />
+          Stored images
+          <input name="images" required size={36} defaultValue={heldOut} />
         </label>
         <button disabled={busy}>Find mistakes</button>
       </Form>

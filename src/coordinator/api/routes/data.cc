@@ -172,7 +172,8 @@ wire::JobAccepted predict_data(Call& call, const wire::PredictDataRequest& reque
                                          coordinator_resolvers(call, {}));
   if (!job) {
     const bool takes_images = model->item_columns.holds_images;
-    const FileManifest file = takes_images ? FileManifest() : uploads.open(request.data_id);
+    const bool is_folder = takes_images && request.data_id.ends_with('/');
+    const FileManifest file = is_folder ? FileManifest() : uploads.open(request.data_id);
     submission.reservation =
         &reservation.emplace(uploads, call.caller(), uploads.bytes_to_reserve(file));
     std::vector<FileRef> inputs;
@@ -239,7 +240,7 @@ Routes data_routes() {
             list_data),
       route("POST /api/v1/data/{data_id}:describe",
             "describeData",
-            "Infer the schema of a table or of image folders, and report likely problems.",
+            "Infer the schema of a table or of a folder of images, and report likely problems.",
             describe_data)
           .reading(),
       route("DELETE /api/v1/data/{data_id}",
@@ -257,7 +258,7 @@ Routes data_routes() {
             job_schema),
       route("POST /api/v1/jobs:predict",
             "submitJob.prediction",
-            "Start a batch prediction job on a table, a text file or a folder of images.",
+            "Start a batch prediction job on a table, a text file, an IDX file or image folders.",
             accept_once<wire::PredictDataRequest, predict_data>)
           .needing("data_id")
           .needing("model")
