@@ -9,19 +9,21 @@ export const problems = [];
 export let page;
 let browser;
 
-export async function open(route = "") {
+/** Opens a tab. `prepare` receives it before it loads the page. */
+export async function open(route = "", prepare) {
   const tab = await browser.newPage({ viewport: WIDE, ignoreHTTPSErrors: true });
   tab.on("pageerror", (error) => problems.push(error.stack));
   tab.on("console", (line) => /Content.Security/.test(line.text()) && problems.push(line.text()));
   tab.on("request", (request) => request.url().includes(cluster.url) || problems.push(request.url()));
   tab.on("dialog", (dialog) => dialog.accept());
+  await prepare?.(tab);
   await tab.goto(`${cluster.url}/${route}`);
   return tab;
 }
 
-export async function startBrowser() {
+export async function startBrowser(prepare) {
   browser = await launchBrowser();
-  page = await open();
+  page = await open("", prepare);
 }
 
 export const stopAll = () => Promise.all([browser?.close(), cluster.stop()]);
@@ -37,6 +39,19 @@ export const download = async (start) =>
 export const upload = (button, name, content, on = page) =>
   on.getByLabel(button).setInputFiles({ name, mimeType: "application/octet-stream", buffer: Buffer.from(content) });
 export const row = (name) => page.getByRole("row", { name });
+
+/** Drops real files or folders, which a script in the page cannot construct. */
+export async function dropPaths(...files) {
+  await page.waitForFunction(() => window.ondrop !== null);
+  const session = await page.context().newCDPSession(page);
+  for (const type of ["dragEnter", "dragOver", "drop"])
+    await session.send("Input.dispatchDragEvent", {
+      type,
+      x: 600,
+      y: 250,
+      data: { items: [], files, dragOperationsMask: 1 },
+    });
+}
 
 /** Saves a screenshot if GRADMILL_SCREENSHOTS is set. It is opt-in because a capture can hang a busy Chromium. */
 export async function screenshot(name, options, of = page) {

@@ -22,11 +22,16 @@ export class Cluster {
   url = ":0";
   nodes = [];
   #all = [];
+  #environment = process.env;
 
   /** Starts a server. Resolves to its process, with `address` and `log`, once it is listening. */
   #start(program, ...words) {
     const server = Object.assign(
-      spawn(join(BIN, program), words, { cwd: this.directory, stdio: ["ignore", "ignore", "pipe"] }),
+      spawn(join(BIN, program), words, {
+        cwd: this.directory,
+        env: this.#environment,
+        stdio: ["ignore", "ignore", "pipe"],
+      }),
       { log: "" },
     );
     server.ended = once(server, "exit");
@@ -56,6 +61,16 @@ export class Cluster {
       ...options,
     );
     this.address = this.coordinator.address;
+    this.url = this.coordinator.log.match(/web UI at (\S+)/)[1];
+  }
+
+  /** Runs `gradmill up` with two nodes, for an account without settings or downloaded models. */
+  async up() {
+    const inherited = Object.entries(process.env).filter(([name]) => !/^XDG_|^GRADMILL_COORDINATOR$/.test(name));
+    const options = "--no-open --port 0 --http 0 --nodes 2".split(" ");
+    this.#environment = { ...Object.fromEntries(inherited), HOME: this.directory };
+    this.coordinator = await this.#start("gradmill", "up", ...options);
+    this.coordinator.stopSignal = "SIGINT"; // It then ends its own processes.
     this.url = this.coordinator.log.match(/web UI at (\S+)/)[1];
   }
 
@@ -122,7 +137,7 @@ export class Cluster {
   }
 
   async kill(server) {
-    server.kill("SIGKILL");
+    server.kill(server.stopSignal ?? "SIGKILL");
     await server.ended;
   }
 

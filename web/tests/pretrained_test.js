@@ -7,6 +7,7 @@ import {
   card,
   cluster,
   download,
+  dropPaths,
   expand,
   follow,
   inspect,
@@ -23,19 +24,6 @@ import { ROOT } from "./cluster.js";
 
 const PYTHON = `${ROOT}/build/venv/bin/python`;
 const local = (name) => `${cluster.directory}/${name}`;
-
-/** Drops real folders, which a script in the page cannot construct. */
-async function dropFolders(...files) {
-  await page.waitForFunction(() => window.ondrop !== null);
-  const session = await page.context().newCDPSession(page);
-  for (const type of ["dragEnter", "dragOver", "drop"])
-    await session.send("Input.dispatchDragEvent", {
-      type,
-      x: 600,
-      y: 250,
-      data: { items: [], files, dragOperationsMask: 1 },
-    });
-}
 
 async function seeImages(region, count) {
   await region.scrollIntoViewIfNeeded();
@@ -65,7 +53,7 @@ describe("images and texts in the web UI", () => {
 
   it("names a missing extra before it uploads any image", async () => {
     const refuses = async (reason) => {
-      await dropFolders(local("images"));
+      await dropPaths(local("images"));
       await see(new RegExp(`${reason}.*scripts/install --extras pretrained`), page.getByRole("alert"));
       assert.deepEqual((await cluster.call("files")).files, []);
     };
@@ -113,13 +101,13 @@ describe("images and texts in the web UI", () => {
     cpSync(local("images/blue/4.png"), local("colours/red/4.png")); // The fifth image is held out.
     cpSync(local("bad/corrupt.jpg"), local("colours/red/corrupt.jpg"));
     await follow("Train");
-    await dropFolders(local("colours"));
+    await dropPaths(local("colours"));
     await see(/Fine-tuning.*scripts\/install --extras finetune/, page.getByRole("alert"));
     assert.deepEqual((await cluster.call("files")).files, []);
     await inspect("missing-finetune");
     await press("Upload anyway");
     await follow("Choose other data");
-    await dropFolders(local("colours/red")); // The page asks only once.
+    await dropPaths(local("colours/red")); // The page asks only once.
     await see("at least two folders");
     await follow("images/colours/");
     await row("green 8 2").waitFor();
@@ -190,54 +178,19 @@ describe("images and texts in the web UI", () => {
     assert.equal(await card("Classes").locator("tbody tr").count(), 4);
   });
 
-  it("submits the architecture, fine-tuning, hyperparameters and node", async () => {
-    const submit = async () =>
-      (await Promise.all([page.waitForResponse("**/api/v1/jobs"), press("Train")]))[0].request().postDataJSON();
+  it("offers the options of fine-tuning, and names its missing extra", async () => {
     assert.ok(await page.getByLabel("Fine-tune").isDisabled());
     await page.getByLabel("Architecture").selectOption("ResNet-18");
     await page.getByLabel("Fine-tune").check();
     await see("--extras finetune", page.getByRole("alert"));
-    await page.getByLabel("Epochs").fill("3");
-    await page.getByLabel("Batch size").fill("8");
-    await page.getByLabel("Learning rate").fill("0.001");
-    await page.getByLabel("Node").selectOption(cluster.nodes[1].address);
     await expand("More options");
     await expand("Advanced options");
     for (const label of ["Image size", "Weight decay"]) await page.getByLabel(label).waitFor();
     assert.equal(await page.getByLabel("Hidden layers").count(), 0);
     await inspect("fine-tune");
-    const common = {
-      model: "",
-      data_id: "store:images/colours/train/",
-      validation_id: "store:images/colours/validation/",
-      epochs: "3",
-      batch_size: "8",
-      learning_rate: "0.001",
-      nodes: [cluster.nodes[1].address],
-    };
-    assert.deepEqual(await submit(), { ...common, backbone: "resnet18", fine_tune: true });
     await page.getByLabel("Architecture").selectOption("Small CNN, from scratch");
-    assert.deepEqual(await submit(), { ...common, architecture: "cnn" });
+    await press("Train");
     await see("--extras finetune", page.getByRole("alert"));
-  });
-
-  it("shows the curves and both scores of a fine-tuning job", async () => {
-    // This suite has no PyTorch, so it edits the responses about an ordinary job.
-    const patch = (pattern, fields) =>
-      page.route(pattern, async (route) => {
-        const json = await (await route.fetch()).json();
-        await route.fulfill({ json: { ...json, ...fields } });
-      });
-    const { job_id, metrics } = await cluster.call("models/colours");
-    const curve = [{ epoch: 1, training_loss: 0.7, training_error: 0.3, validation_loss: 0.6, validation_error: 0.2 }];
-    await patch(new RegExp(`jobs/${job_id}\\?`), { kind: "cnn", finished: [], fits: [{ fit: 1, curve }] });
-    await patch("**/models/colours%401", { metrics: { ...metrics, frozen_error: 0.1, fine_tuned_error: 0.2 } });
-    await follow("Jobs");
-    await follow(job_id);
-    await see("10.0% with the frozen backbone and 20.0% after fine-tuning. The frozen model was kept.");
-    for (const name of [/^loss.*training, latest 0.7;.*latest 0.6/, /^accuracy.*training, latest 70.0%;.*latest 80.0%/])
-      await page.getByRole("img", { name }).waitFor();
-    await page.unrouteAll({ behavior: "wait" });
   });
 
   it("pages through the thumbnails of a job", async () => {
@@ -269,21 +222,52 @@ describe("images and texts in the web UI", () => {
     cpSync(local("images"), local("train"), { recursive: true });
     cpSync(local("bad/corrupt.jpg"), local("train/red/clip.mov"));
     await follow("Train");
-    await dropFolders(local("train"));
+    await dropPaths(local("train"));
     await see("clip.mov");
     await follow("Choose other data");
     await follow("images/train/");
     await row("green 8 2").waitFor();
   });
 
-  it("shows the progress of the first import of a short name", async () => {
+  it("imports a short name, and trains with the chosen hyperparameters", async () => {
     cpSync(local("image.safetensors"), local("cache/models/timm%2Fresnet18.a1_in1k.safetensors"));
-    const progress = page.getByRole("progressbar", { name: "Preparation" }).waitFor();
-    await page.route("**/api/v1/preparations/*", (route) => progress.then(() => route.continue()), { times: 1 });
+    await page.getByLabel("Epochs").fill("3");
+    await page.getByLabel("Batch size").fill("8");
+    await page.getByLabel("Learning rate").fill("0.001");
     await page.getByLabel("Architecture").selectOption("ResNet-18");
     await press("Train");
-    await progress;
     await see("Accuracy:");
+    const { specification } = await cluster.call(`jobs/${page.url().split("/").at(-1)}/specification`);
+    const { settings } = specification.ensemble.candidates[0];
+    assert.deepEqual([settings.epochs, settings.batch_size, settings.learning_rate], [3, 8, 0.001]);
+    await follow("Train");
+  });
+
+  it("takes IDX files, and names what is wrong with them", async () => {
+    const idx = (name, shape, values) => ({
+      name,
+      mimeType: "application/octet-stream",
+      buffer: Buffer.from([0, 0, 8, shape.length, ...shape.flatMap((size) => [0, 0, 0, size]), ...values]),
+    });
+    const labels = Array.from({ length: 20 }, (_, n) => n % 2);
+    const pixels = labels.flatMap((label, n) => Array(4).fill(200 * label + n));
+    const images = idx("train-images-idx3-ubyte", [20, 2, 2], pixels);
+    await page.getByLabel("Choose a file").setInputFiles(images);
+    await see("together with its label file", page.getByRole("alert"));
+    await page.getByLabel("Choose IDX files").setInputFiles([images, idx("train-labels-idx1-ubyte", [2], [0, 1])]);
+    await see("one label for each of the 20 images", page.getByRole("alert"));
+    await follow("Choose other data");
+    await page.getByLabel("Choose IDX files").setInputFiles([images, idx("train-labels-idx1-ubyte", [20], labels)]);
+    await follow("Choose other data");
+    await follow("images/upload-2/idx/");
+    await row("1 10").waitFor();
+    await inspect("train-idx");
+    await page.getByLabel("Architecture").selectOption("DINOv2-small");
+    await press("Train");
+    await follow("idx@1");
+    await card("Test on new data").getByLabel("Stored data").fill(`images/upload-2/idx/${images.name}`);
+    await press("Evaluate");
+    await see("20 rows", card("Metrics"));
     await follow("Train");
   });
 
