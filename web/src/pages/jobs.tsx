@@ -73,7 +73,10 @@ export function JobsPage() {
             Progress: (job) => <Progress job={job} />,
             "#Rate": rateText,
             "#Time": timeText,
-            Model: ({ registered }) => (registered ? <a href={link("models", registered)}>{registered}</a> : "–"),
+            Model: ({ prediction, registered }) => {
+              const version = prediction ? `${prediction.model}@${prediction.version}` : registered;
+              return version ? <a href={link("models", version)}>{version}</a> : "–";
+            },
           }}
         />
       </div>
