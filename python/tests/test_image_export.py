@@ -107,7 +107,8 @@ def test_the_label_follows_a_tuned_decision(place):
     train(place, "head.safetensors")
     with open("head.safetensors", "rb") as file:
         header, data = json.loads(file.read(int.from_bytes(file.read(8), "little"))), file.read()
-    header["__metadata__"]["class_factors"] = "[1e-20,1,1e-20]"
+    # That format has no checksum.
+    header["__metadata__"] |= {"class_factors": "[1e-20,1,1e-20]", "format": "gradmill 6"}
     text = json.dumps(header).encode()
     text += b" " * (-len(text) % 8)
     Path("tuned.safetensors").write_bytes(len(text).to_bytes(8, "little") + text + data)

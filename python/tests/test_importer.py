@@ -179,6 +179,19 @@ def test_a_cached_import_without_weights_is_refreshed_once(timm, tmp_path, monke
         assert "backbone.weights" in load_file(importer.import_model("hf:a/b"))
 
 
+@pytest.mark.parametrize("offset", [0, 28, 60, -1])
+def test_a_damaged_cached_import_is_replaced(source, tmp_path, monkeypatch, offset):
+    downloads = [assemble(str(source), None)] * 2
+    monkeypatch.setenv("GRADMILL_CACHE", str(tmp_path))
+    monkeypatch.setattr("gradmill.importer.assembly.assemble", lambda *_: downloads.pop())
+    intact = (cached := importer.import_model("hf:a/b")).read_bytes()
+    damaged = bytearray(intact)
+    damaged[offset] ^= 0x40
+    cached.write_bytes(damaged)
+    for _ in range(2):
+        assert importer.import_model("hf:a/b").read_bytes() == intact
+
+
 def test_timm_needs_only_the_finetune_extra(timm, monkeypatch):
     monkeypatch.setitem(sys.modules, "torch", None)
     (timm / "model.onnx").unlink()

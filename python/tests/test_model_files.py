@@ -2,6 +2,7 @@
 
 import csv
 import json
+import pickle
 import shlex
 
 import numpy as np
@@ -9,6 +10,9 @@ import onnxruntime
 import pytest
 from harness import Deployment
 from numpy.testing import assert_allclose
+
+import gradmill
+import tiny_networks
 
 LABELS = ("price", "kind", "grade", "heavy", "late")
 
@@ -106,6 +110,34 @@ def test_all_formats_predict_alike(workspace, label):
     warm = "train train.csv --init-from m.npz --epochs 1 --learning-rate 1e-9 --output warm.npz"
     workspace.command(warm)
     assert np.abs(workspace.outputs("warm.npz", "new.csv") - expected).mean() < 0.1 * expected.std()
+
+
+def test_every_interface_refuses_a_damaged_file(workspace):
+    workspace.write("t.csv", sales(60), "kind")
+    workspace.command("train t.csv --members 2 --hidden 4 --epochs 1")
+    path = workspace.directory / "t.safetensors"
+    pickled = pickle.dumps(gradmill.load(path))
+    path.write_bytes(path.read_bytes().replace(b"green", b"greed"))
+    backbone = tiny_networks.image_model(workspace.directory / "resnet18.safetensors")
+    backbone.write_bytes(backbone.read_bytes()[:-8] + b"damaged!")
+    tiny_networks.image_folders(workspace.directory / "images", 2)
+    for line in (
+        "predict t t.csv",
+        "evaluate t t.csv",
+        "explain t t.csv",
+        "serve t --port 0",
+        "model show t",
+        "model export t --output t.onnx",
+        "model import t.safetensors --model copy",
+        "train t.csv --init-from t",
+        "predict resnet18 images",
+        "train images --backbone resnet18",
+    ):
+        assert "is damaged" in workspace.command(line, code=2).stderr, line
+    with pytest.raises(ValueError, match=r"t\.safetensors: is damaged.*intact copy"):
+        gradmill.load(path)
+    with pytest.raises(ValueError, match="is damaged"):
+        pickle.loads(pickled.replace(b"green", b"greed"))
 
 
 def test_a_warm_start_with_target_statistics_learns_a_new_class(workspace):

@@ -236,7 +236,7 @@ Signature Signature::of(const formats::ModelFile& model, const std::string& name
   signature.training = TrainingProfile::from_text(profile, signature);
   return signature;
 } catch (const Error& error) {
-  throw formats::not_a_model(name, error.what());
+  throw formats::not_a_model(name, error);
 }
 
 Diagnostics Signature::prepare_table(table::Table& table,

@@ -24,16 +24,6 @@ FileStamp stamp_of(const std::string& path) {
           status.st_ctim.tv_nsec};
 }
 
-/// An interrupted copy can leave a file of the right length, with zeros in place of weights.
-formats::ModelFile read_verified(const std::string& path) {
-  formats::ModelFile file = exchange::read_model_snapshot(path);
-  if (const std::string digest = file.metadata_value("parameters_sha256");
-      !digest.empty() && digest != ml::parameters_digest(file.members).hex()) {
-    throw invalid_input(path + ": is corrupt: its weights do not match its parameters_sha256");
-  }
-  return file;
-}
-
 }  // namespace
 
 ModelSource watch_model_file(const std::string& path) {
@@ -50,7 +40,7 @@ ModelSource watch_model_file(const std::string& path) {
       }
     }
     seen = stamp;
-    return ModelRevision{read_verified(path), path};
+    return ModelRevision{exchange::read_model_snapshot(path), path};
   };
 }
 

@@ -14,6 +14,7 @@ from servers.process import HOST, ROOT
 VERSION_01 = ROOT / "tests/data/models-0.1"
 VERSION_02 = ROOT / "tests/data/version-0.2"
 VERSION_03 = ROOT / "tests/data/version-0.3"
+MODELS_03 = ROOT / "tests/data/models-0.3"
 
 
 def rows_of(path):
@@ -47,6 +48,12 @@ class Upgrade(unittest.TestCase):
                 interval = ["--interval", 0.9] if name in ("recipe", "regressor") else []
                 model = VERSION_02 / f"orders-{name}.safetensors"
                 self.assertEqual(*self.predict(model, VERSION_02 / "orders.csv", *interval))
+
+    def test_models_of_0_3_predict_the_same(self):
+        for name, options in (("classifier", []), ("regressor", ["--interval", 0.9])):
+            with self.subTest(name):
+                model = MODELS_03 / f"parcels-{name}.safetensors"
+                self.assertEqual(*self.predict(model, MODELS_03 / "parcels.csv", *options))
 
     def test_f1_of_0_2_is_the_macro_average(self):
         for name, expected in (("classifier", {"f1_macro"}), ("multiclass", {"f1", "f1_macro"})):

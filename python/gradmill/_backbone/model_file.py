@@ -7,6 +7,8 @@ import hashlib
 import json
 import os
 import struct
+import zlib
+from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import IO, Any
 
@@ -16,7 +18,9 @@ MAX_GRAPH_BYTES = 1 << 30
 FINE_TUNABLE = "resnet18", "resnet50", "mobilenetv2_100", "efficientnet_b0"
 """The timm architectures whose original weights an import keeps, and which workers may build."""
 
-_FORMAT = "gradmill 6"
+_FORMAT = "gradmill 7"
+_CHECKSUM_PREFIX = b'{"__metadata__":{"checksum":"'
+_CHECKSUM_DIGITS = 8
 _GRAPH, _TOKENIZER, _WEIGHTS = "backbone.graph", "backbone.tokenizer", "backbone.weights"
 _LENGTH = struct.Struct("<Q")
 _MAX_HEADER_BYTES = 16 << 20
@@ -55,9 +59,24 @@ def write(file: IO[bytes], backbone: Backbone, labels: list[str]) -> None:
         if data:
             begin, end = end, end + len(data)
             header[name] = {"dtype": "U8", "shape": [len(data)], "data_offsets": [begin, end]}
-    text = json.dumps(header).encode()
-    text += b" " * (-len(text) % 8)
-    file.writelines([_LENGTH.pack(len(text)), text, *tensors.values()])
+    rest = b'",' + json.dumps(header).encode().removeprefix(b'{"__metadata__": {')
+    start = len(_CHECKSUM_PREFIX) + _CHECKSUM_DIGITS
+    rest += b" " * (-(start + len(rest)) % 8)
+    covered = [rest, *tensors.values()]
+    length = _LENGTH.pack(start + len(rest))
+    file.writelines([length, _CHECKSUM_PREFIX, _checksum(covered), *covered])
+
+
+def is_damaged(file: IO[bytes]) -> bool:
+    """Return whether a file is known to be damaged. Files of earlier versions have no checksum."""
+    try:
+        header, _ = _read_header(file.fileno())
+        file.seek(_LENGTH.size)
+        if file.read(len(_CHECKSUM_PREFIX)) != _CHECKSUM_PREFIX:
+            return bool(header["__metadata__"]["format"] == _FORMAT)
+    except (KeyError, TypeError, ValueError, struct.error):
+        return True
+    return file.read(_CHECKSUM_DIGITS) != _checksum(iter(lambda: file.read(1 << 20), b""))
 
 
 def read_description(descriptor: int) -> dict[str, Any]:
@@ -68,7 +87,10 @@ def read_description(descriptor: int) -> dict[str, Any]:
 
 
 def read(descriptor: int) -> Backbone:
-    """Read the backbone, without moving the file offset, which the parent process shares."""
+    """Read the backbone, without moving the file offset, which the parent process shares.
+
+    The parent has verified the checksum.
+    """
     with blame_input(_MALFORMED):
         header, data_offset = _read_header(descriptor)
 
@@ -78,6 +100,13 @@ def read(descriptor: int) -> Backbone:
 
         tokenizer = tensor(_TOKENIZER) if _TOKENIZER in header else b""
         return Backbone(read_description(descriptor), tensor(_GRAPH), tokenizer)
+
+
+def _checksum(parts: Iterable[bytes]) -> bytes:
+    crc = 0
+    for part in parts:
+        crc = zlib.crc32(part, crc)
+    return b"%08x" % crc
 
 
 def _read_header(descriptor: int) -> tuple[dict[str, Any], int]:

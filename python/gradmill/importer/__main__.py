@@ -35,7 +35,7 @@ def import_model(source: str, output: Path | None = None, labels: list[str] | No
             _trim_cache(built)
         return built
     cached = _cache_path(quote(source.removeprefix("hf:"), safe="@"))
-    if not cached.exists():
+    if not cached.exists() or _is_damaged(cached):
         _build_file(source, cached, None)
     elif _is_outdated(cached):
         try:
@@ -59,6 +59,13 @@ def _trim_cache(used: Path) -> None:
             total += path.stat().st_size
             if total > CACHE_BYTES_MAX and path != used:
                 path.unlink()
+
+
+def _is_damaged(path: Path) -> bool:
+    with path.open("rb") as file:
+        if is_damaged := model_file.is_damaged(file):
+            print(f"the cached file {path} is damaged, so the model is imported again")
+    return is_damaged
 
 
 def _is_outdated(path: Path) -> bool:

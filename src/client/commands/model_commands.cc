@@ -50,13 +50,14 @@ Blob map_model_file(const std::string& path) {
   return {{sha256(*bytes), bytes->size()}, bytes};
 }
 
-/// Writes a safetensors blob to `path`, converting it to the format that the extension names.
-void write_in_format(const std::string& path, const Blob& file) {
+/// Verifies the safetensors blob `name`, and writes it to `path` in the format of its extension.
+void write_in_format(const std::string& path, const Blob& file, const std::string& name) {
+  const formats::ModelFile model = formats::decode_model(file.bytes, name);
   if (exchange::model_format_of(path) == exchange::ModelFormat::kSafetensors) {
     const std::array<std::string_view, 1> parts = {*file.bytes};
     write_file_durably(path, parts);
   } else {
-    exchange::write_model_file(path, formats::decode_model(file.bytes, path));
+    exchange::write_model_file(path, model);
   }
 }
 
@@ -165,7 +166,7 @@ int run(const ExportModelRequest& request, CoordinatorClient& link, const Consol
   written.version = model.version;
   written.output = save_output(request.output, link, console, [&](const std::string& local) {
     file ? exchange::write_model_file(local, exchange::read_model_file(*file))
-         : write_in_format(local, link.get_blob(file_of(model)));
+         : write_in_format(local, link.get_blob(file_of(model)), request.model);
     written.bytes = static_cast<std::int64_t>(std::filesystem::file_size(local));
   });
   show_model_written(written, request.format, console);
@@ -185,7 +186,7 @@ int run(const ImportModelRequest& request, CoordinatorClient& link, const Consol
   written.model = console.label_paths(request.file);
   if (!request.output.empty()) {
     written.output = save_output(request.output, link, console, [&](const std::string& local) {
-      write_in_format(local, file);
+      write_in_format(local, file, request.file);
       written.bytes = static_cast<std::int64_t>(std::filesystem::file_size(local));
     });
   }

@@ -12,8 +12,6 @@
 namespace gradmill::engine {
 namespace {
 
-constexpr const char* kBackboneFileName = "the backbone";
-
 bool is_model_directory(const std::string& path) {
   return std::ranges::any_of(
       std::array{"/model.safetensors", "/model.onnx", "/onnx/model.onnx"},
@@ -58,18 +56,22 @@ bool is_imported_backbone_file(const std::string& path) try {
   }
   const formats::ModelFile file = formats::decode_model(map_file(path), path);
   return file.backbone && file.backbone->info.embedding > 0 && file.members.empty();
-} catch (const Error&) {
+} catch (const Error& error) {
+  if (error.diagnostic().code == formats::kDamagedModel) {
+    throw;  // Otherwise, another network of that name would silently take its place.
+  }
   return false;
 }
 
 Backbone local_backbone(const std::string& source, const model::ImportOptions& options) {
-  const SharedBytes bytes = map_file(backbone_path(local_backbone_source(source), options));
+  const std::string path = backbone_path(local_backbone_source(source), options);
+  const SharedBytes bytes = map_file(path);
   const Blob file = {{sha256(*bytes), bytes->size()}, bytes};
-  return {file, describe_backbone(file)};
+  return {file, describe_backbone(file, path)};
 }
 
-BackboneInfo describe_backbone(const Blob& file) {
-  const formats::ModelFile decoded = formats::decode_model(file.bytes, kBackboneFileName);
+BackboneInfo describe_backbone(const Blob& file, const std::string& name) {
+  const formats::ModelFile decoded = formats::decode_model(file.bytes, name);
   if (!decoded.backbone || decoded.backbone->info.embedding == 0) {
     throw invalid_input("the backbone must be a pretrained model with embeddings, such as " +
                         default_image_backbone());

@@ -15,7 +15,8 @@ namespace gradmill::engine {
 [[nodiscard]] std::string import_source(const std::string& name);
 /// Like import_source(), but an imported backbone in NAME.safetensors or NAME takes precedence too.
 [[nodiscard]] std::string local_backbone_source(const std::string& name);
-/// Returns whether `path` is a model file with embeddings and without a trained head.
+/// Returns whether `path` is a model file with embeddings and without a trained head. Throws
+/// Error(kInvalidInput) if it is a damaged model file.
 [[nodiscard]] bool is_imported_backbone_file(const std::string& path);
 
 struct Backbone {
@@ -28,9 +29,10 @@ struct Backbone {
 [[nodiscard]] Backbone local_backbone(const std::string& source,
                                       const model::ImportOptions& options);
 
-/// Describes the pretrained network in a model file. Throws Error(kInvalidInput) if there is none,
-/// or if it has no embeddings.
-[[nodiscard]] BackboneInfo describe_backbone(const Blob& file);
+/// Describes the pretrained network in the model file `name`. Throws Error(kInvalidInput) if there
+/// is none, or if it has no embeddings.
+[[nodiscard]] BackboneInfo describe_backbone(const Blob& file,
+                                             const std::string& name = "the backbone");
 
 /// Describes a registered model as a backbone. Throws like as_embedder().
 [[nodiscard]] Backbone registered_backbone(const ServedModel& model);

@@ -100,7 +100,7 @@ void attach_backbone(ModelFile& head,
   try {
     describe_backbone(head);
   } catch (const Error& error) {
-    throw not_a_model("the trained model", error.what());
+    throw not_a_model("the trained model", error);
   }
 }
 

@@ -1,5 +1,7 @@
 #include "model/formats/model_file.h"
 
+#include <zlib.h>
+
 #include <algorithm>
 #include <array>
 #include <bit>
@@ -10,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
 #include "base/blob_buffer.h"
@@ -34,10 +37,38 @@ constexpr std::size_t kAlignment = 8;
 // megabytes. The safetensors format itself allows 100 MB.
 constexpr std::size_t kHeaderBytesMax = std::size_t{16} << 20U;
 constexpr const char* kMetadataKey = "__metadata__";
+// The checksum has a fixed position, so that it is verified before anything is parsed.
+constexpr std::string_view kChecksumPrefix = R"({"__metadata__":{"checksum":")";
+constexpr std::size_t kChecksumDigits = 8;
 constexpr const char* kMeanKey = "standardization_mean";
 constexpr const char* kDeviationKey = "standardization_deviation";
 // Indexed by ml::TensorType.
 constexpr std::array<std::string_view, 4> kDtypes = {"F32", "F64", "I32", "U8"};
+
+/// Returns the CRC-32 of the concatenated `parts` in hexadecimal. Unlike SHA-256, it is fast on
+/// every CPU, and unlike xxHash, the Python importer has it in its standard library.
+std::string checksum_of(std::span<const std::string_view> parts) {
+  uLong crc = 0;
+  for (const std::string_view part : parts) {
+    if (!part.empty()) {  // A null pointer would reset the CRC.
+      crc = ::crc32_z(crc, reinterpret_cast<const Bytef*>(part.data()), part.size());
+    }
+  }
+  return fmt::format("{:08x}", crc);
+}
+
+/// Returns whether `content`, a file without its length field, has a checksum. Throws if the
+/// checksum is wrong.
+bool verify_checksum(std::string_view content) {
+  if (!content.starts_with(kChecksumPrefix)) {
+    return false;
+  }
+  const std::string_view digits = content.substr(kChecksumPrefix.size(), kChecksumDigits);
+  if (digits != checksum_of(std::array{content.substr(kChecksumPrefix.size() + digits.size())})) {
+    throw damaged_model("its content does not match its checksum");
+  }
+  return true;
+}
 
 /// Returns `object[key]` if it is an array of unsigned integers.
 std::optional<std::vector<std::uint64_t>> read_integers(const json& object, const char* key) {
@@ -150,6 +181,7 @@ ModelFile parse_model(std::string_view bytes,
                         " bytes: the file is truncated, has an oversized header, or is not in "
                         "safetensors format");
   }
+  const bool is_verified = verify_checksum(bytes.substr(kLengthBytes));
   const json header = parse_strict_json(bytes.substr(kLengthBytes, length), "its header");
   const std::string_view data = bytes.substr(kLengthBytes + length);
   StoredModel stored;
@@ -159,6 +191,10 @@ ModelFile parse_model(std::string_view bytes,
     } else {
       stored.tensors.push_back(read_tensor(key, value, data));
     }
+  }
+  if (const auto format = stored.metadata.find("format");
+      !is_verified && format != stored.metadata.end() && format->second == kModelFormat) {
+    throw damaged_model("its header does not start with its checksum");
   }
   stored.standardization = {take_numbers(stored, kMeanKey), take_numbers(stored, kDeviationKey)};
   const std::vector<std::string> order = check_layout(stored.tensors, data);
@@ -172,7 +208,7 @@ ModelFile parse_model(std::string_view bytes,
   }
   return model;
 } catch (const Error& error) {
-  throw not_a_model(name, error.what());
+  throw not_a_model(name, error);
 }
 
 /// Returns whether `bytes` start like a model file with a backbone, without parsing the header.
@@ -188,8 +224,10 @@ bool mentions_backbone(std::string_view bytes) {
 
 }  // namespace
 
-Error not_a_model(const std::string& name, const std::string& why) {
-  return invalid_input(name + ": is not a model: " + plain_line(why));
+Error not_a_model(const std::string& name, const Error& why) {
+  return why.diagnostic().code == kDamagedModel
+             ? with_context(name, why)
+             : invalid_input(name + ": is not a model: " + plain_line(why.what()));
 }
 
 std::string encode_model_header(const ModelFile& model, std::size_t spare_bytes) {
@@ -201,14 +239,14 @@ std::string encode_model_header(const ModelFile& model, std::size_t spare_bytes)
                            {"data_offsets", json::array({begin, begin + tensor.bytes()})}};
     begin += tensor.bytes();
   }
-  json& metadata = header[kMetadataKey] = stored_metadata(model);
+  json metadata = stored_metadata(model);
   if (!model.problem.standardization.empty()) {
     metadata[kMeanKey] = json(model.problem.standardization.mean).dump();
     metadata[kDeviationKey] = json(model.problem.standardization.deviation).dump();
   }
-  std::string text;
-  try {
-    text = header.dump();
+  std::string text = std::string(kChecksumPrefix) + std::string(kChecksumDigits, '0') + "\",";
+  try {  // Both objects continue one that is already open.
+    text += metadata.dump().substr(1) + (header.empty() ? "" : ",") + header.dump().substr(1);
   } catch (const json::exception&) {
     throw invalid_input("the model's metadata is not valid UTF-8");
   }
@@ -216,6 +254,10 @@ std::string encode_model_header(const ModelFile& model, std::size_t spare_bytes)
   if (text.size() + spare_bytes > kHeaderBytesMax) {
     throw invalid_input("the model's metadata exceeds the limit of 16 MiB");
   }
+  std::vector<std::string_view> covered = data_section(model);
+  covered.insert(covered.begin(),
+                 std::string_view(text).substr(kChecksumPrefix.size() + kChecksumDigits));
+  text.replace(kChecksumPrefix.size(), kChecksumDigits, checksum_of(covered));
   const std::uint64_t length = text.size();
   std::array<char, kLengthBytes> prefix{};
   std::memcpy(prefix.data(), &length, sizeof length);

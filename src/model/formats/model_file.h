@@ -1,7 +1,8 @@
 // A model in memory, and its native file format, safetensors (docs/reference/model-files.md).
 //
 // The data section holds the members' tensors in order, so its SHA-256 is `parameters_sha256`. The
-// tensors of a pretrained network follow them.
+// tensors of a pretrained network follow them. The header starts with a checksum of the rest of the
+// file.
 #pragma once
 
 #include <functional>
@@ -57,8 +58,11 @@ struct ImportOptions {
   std::function<void()> on_logistic_output{};
 };
 
+/// The diagnostic code of a model file that fails its checksum.
+inline constexpr const char* kDamagedModel = "damaged_model";
+
 /// Creates the Error(kInvalidInput) that reports why the file `name` is not a valid model.
-[[nodiscard]] Error not_a_model(const std::string& name, const std::string& why);
+[[nodiscard]] Error not_a_model(const std::string& name, const Error& why);
 
 /// Returns the class labels from the metadata, defaulting to "0", "1", and so on. The result is
 /// empty for regression. Throws Error(kInvalidInput) unless each class has one unique label.
@@ -74,10 +78,10 @@ void store_decision(const ml::Decision& decision, ModelFile& model);
 [[nodiscard]] std::vector<std::string> numbered_labels(std::uint32_t classes);
 
 /// Serialises the part of a safetensors file that precedes the data section: a 64-bit length and
-/// the JSON header, padded with spaces to a multiple of 8 bytes.
+/// the JSON header with the checksum, padded with spaces to a multiple of 8 bytes.
 ///
-/// The output is deterministic and independent of the tensors' data. Throws Error(kInvalidInput)
-/// if the metadata is not valid UTF-8 or the header plus `spare_bytes` would exceed 16 MiB.
+/// The output is deterministic. Throws Error(kInvalidInput) if the metadata is not valid UTF-8 or
+/// the header plus `spare_bytes` would exceed 16 MiB.
 [[nodiscard]] std::string encode_model_header(const ModelFile& model, std::size_t spare_bytes = 0);
 
 /// Returns views of the bytes that follow the header, in file order.
@@ -86,8 +90,9 @@ void store_decision(const ml::Decision& decision, ModelFile& model);
 /// Serialises a whole model file. A file with a backbone goes to a mapped temporary file.
 [[nodiscard]] SharedBytes encode_model_file(const ModelFile& model);
 
-/// Parses, upgrades and validates a complete safetensors model file. A backbone shares `bytes`.
-/// Safe for untrusted input: sizes are checked against the file before memory is allocated.
+/// Verifies, parses, upgrades and validates a complete safetensors model file. A backbone shares
+/// `bytes`. Safe for untrusted input: sizes are checked against the file before memory is
+/// allocated.
 ///
 /// The header may list the tensors in any order, but their data must be contiguous, finite and in
 /// the members' order. Throws not_a_model() with the file name `name`.

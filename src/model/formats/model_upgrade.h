@@ -12,7 +12,7 @@
 
 namespace gradmill::formats {
 
-/// Returns the manifest of a file whose `format` is not kModelFormat, and brings its remaining
+/// Returns the manifest of a file of an earlier or foreign `format`, and brings its remaining
 /// metadata and its tensors up to date. `stored` must not have a backbone's tensors. Throws
 /// Error(kInvalidInput) or nlohmann::json::exception if the file is unsupported or malformed.
 [[nodiscard]] Manifest upgrade_model(const std::string& format,

@@ -142,7 +142,7 @@ StoredModel read_arrays(const ZipReader& zip, const std::string& name) {
         stored.tensors.push_back(read_array(std::move(array), key, stored));
       }
     } catch (const Error& error) {
-      throw not_a_model(name, error.what());
+      throw not_a_model(name, error);
     }
   }
   return stored;
@@ -178,7 +178,7 @@ ModelFile decode_npz(std::string_view bytes,
   try {
     return load_stored_model(std::move(stored), options);
   } catch (const Error& error) {
-    throw not_a_model(name, error.what());
+    throw not_a_model(name, error);
   }
 }
 

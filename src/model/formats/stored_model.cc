@@ -177,17 +177,23 @@ ModelFile load_stored_model(StoredModel stored, const ImportOptions& options) tr
   model.backbone = take_backbone(stored.tensors);
   std::ranges::for_each(stored.tensors, check_finite);
   const std::string format = stored.take("format");
-  const Manifest manifest =
-      format == kModelFormat ? read_manifest(stored) : upgrade_model(format, stored, options);
+  const Manifest manifest = format == kModelFormat || format == kFormatWithoutChecksum
+                                ? read_manifest(stored)
+                                : upgrade_model(format, stored, options);
   model.problem = manifest.problem;
   model.problem.standardization = std::move(stored.standardization);
   check_standardization(model.problem);
   model.members = load_members(model.problem, manifest.members, stored.tensors);
   model.metadata = std::move(stored.metadata);
   std::erase_if(model.metadata, [](const auto& entry) {
-    return entry.first == "problem" || entry.first == "members" ||
+    return entry.first == "checksum" || entry.first == "problem" || entry.first == "members" ||
            entry.first.starts_with("settings.");
   });
+  if (const std::string digest = model.metadata_value("parameters_sha256");
+      format != kModelFormat && !digest.empty() &&
+      digest != ml::parameters_digest(model.members).hex()) {
+    throw damaged_model("its weights do not match its parameters_sha256");
+  }
   if (model.members.empty() && (!model.backbone || model.problem != ml::Problem())) {
     throw invalid_input("it has no layers or other members");
   }
@@ -197,6 +203,12 @@ ModelFile load_stored_model(StoredModel stored, const ImportOptions& options) tr
   return model;
 } catch (const json::exception&) {
   throw invalid_input("the metadata of its members is malformed");
+}
+
+Error damaged_model(const std::string& evidence) {
+  return invalid_input(Diagnostic{
+      .code = kDamagedModel,
+      .message = "is damaged or truncated: " + evidence + "; replace it with an intact copy"});
 }
 
 std::string member_prefix(std::size_t index, std::size_t count) {

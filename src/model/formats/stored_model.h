@@ -20,7 +20,9 @@
 namespace gradmill::formats {
 
 /// The metadata value `format` of the files that this release writes.
-inline constexpr std::string_view kModelFormat = "gradmill 6";
+inline constexpr std::string_view kModelFormat = "gradmill 7";
+/// That of release 0.3, which differs only in having no checksum.
+inline constexpr std::string_view kFormatWithoutChecksum = "gradmill 6";
 
 /// The limit on the members in a file. An ensemble has one per fold and candidate.
 inline constexpr std::uint32_t kFileMembersMax = 512;
@@ -59,7 +61,12 @@ struct Manifest {
 [[nodiscard]] std::map<std::string, std::string> stored_metadata(const ModelFile& model);
 
 /// Validates `stored`, which may have any supported format version, and creates its members.
+/// Verifies the `parameters_sha256` of earlier versions. For kModelFormat, the caller must have
+/// verified the file's own checksums.
 [[nodiscard]] ModelFile load_stored_model(StoredModel stored, const ImportOptions& options);
+
+/// Creates the error with the code kDamagedModel.
+[[nodiscard]] Error damaged_model(const std::string& evidence);
 
 /// Returns the prefix of a member's tensor names: "members.INDEX.", or nothing for an only member.
 [[nodiscard]] std::string member_prefix(std::size_t index, std::size_t count);

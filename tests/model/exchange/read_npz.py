@@ -6,6 +6,7 @@ Checks that both models are bit-identical, then writes only the layer tensors to
 
 import json
 import sys
+import zlib
 
 import numpy
 
@@ -16,6 +17,8 @@ def read_safetensors(path):
     size = int.from_bytes(content[:8], "little")
     header = json.loads(content[8 : 8 + size])
     metadata = header.pop("__metadata__")
+    digits = slice(37, 45)
+    assert content[digits].decode() == metadata.pop("checksum") == f"{zlib.crc32(content[digits.stop :]):08x}"
     arrays = {}
     for name, tensor in header.items():
         begin, end = tensor["data_offsets"]

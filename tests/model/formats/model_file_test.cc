@@ -12,6 +12,7 @@
 
 #include "base/error.h"
 #include "model/formats/error_of.h"
+#include "model/formats/npz_file.h"
 #include "model/formats/small_model.h"
 
 namespace gradmill::formats {
@@ -59,7 +60,7 @@ TEST(ModelFile, EncodesTheExpectedBytes) {
   model.problem.target_min = 0;
   model.metadata = {{"round", "3"}};
   const std::string json =
-      R"({"__metadata__":{"format":"gradmill 6",)"
+      R"({"__metadata__":{"checksum":"0b54c023","format":"gradmill 7",)"
       R"("members":"[{\"learner\":\"mlp\",\"settings\":0,\"weight\":1.0}]",)"
       R"("problem":"{\"multi_label\":false,\"objective\":\"cross-entropy\",\"outputs\":1,)"
       R"(\"row_width\":2,\"target_min\":0.0}","round":"3","settings.0.activation":"relu"},)"
@@ -176,7 +177,8 @@ TEST(ModelFile, SupportsMaximumDepth) {
 }
 
 TEST(ModelFile, RejectsTruncationAndTrailingBytes) {
-  for (const std::string& bytes : {file_bytes(float_model()), file_bytes(double_model())}) {
+  for (const std::string& bytes :
+       {file_bytes(float_model()), unchecked_file_bytes(double_model())}) {
     for (std::size_t size = 0; size < bytes.size(); ++size) {
       // Copy the prefix, so that AddressSanitizer detects any read past its end.
       const std::string cut(bytes, 0, size);
@@ -186,9 +188,33 @@ TEST(ModelFile, RejectsTruncationAndTrailingBytes) {
   }
 }
 
-TEST(ModelFile, HeaderCorruptionNeverChangesParameters) {
+// This includes the checksum's own key and digits, and the format version.
+TEST(ModelFile, RejectsEveryFlippedBit) {
+  const std::string bytes = file_bytes(standardized_model());
+  for (std::size_t bit = 0; bit < 8 * bytes.size(); ++bit) {
+    std::string changed = bytes;
+    changed[bit / 8] = static_cast<char>(changed[bit / 8] ^ (1 << bit % 8));
+    EXPECT_THROW(static_cast<void>(decode_file(changed)), Error) << bit;
+  }
+}
+
+TEST(ModelFile, NoFlippedBitChangesTheModelInAnArchive) {
+  const std::string expected = file_bytes(standardized_model());
+  const std::string bytes = encode_npz(standardized_model());
+  for (std::size_t at = 0; at < bytes.size(); ++at) {
+    std::string changed = bytes;
+    changed[at] ^= 1;
+    try {
+      EXPECT_EQ(file_bytes(decode_npz(changed, "m")), expected) << at;
+    } catch (const Error& error) {
+      EXPECT_EQ(error.code(), ErrorCode::kInvalidInput);
+    }
+  }
+}
+
+TEST(ModelFile, HeaderCorruptionNeverChangesParametersWithoutAChecksum) {
   const ModelFile model = float_model();
-  const std::string bytes = file_bytes(model);
+  const std::string bytes = unchecked_file_bytes(model);
   const std::size_t header_bytes = bytes.size() - parameters_of(model).size();
   std::size_t accepted = 0;
   const auto try_with = [&](std::size_t at, char byte) {
@@ -355,7 +381,7 @@ TEST(ModelFile, RejectsInvalidShapes) {
                 EndsWith("data_offsets of layers.0.weight do not match its shape"));
   }
   ModelFile model = float_model();
-  std::string chained = file_bytes(model);
+  std::string chained = unchecked_file_bytes(model);
   chained.replace(chained.find("[4,2]"), 5, "[2,4]");
   EXPECT_THAT(file_error(chained),
               EndsWith("layers.1.weight does not match the shape of layers.0.bias"));

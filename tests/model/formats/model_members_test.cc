@@ -51,7 +51,7 @@ TEST(ModelMembers, PredictTheWeightedMeanOfTheirBoundedOutputs) {
 
 TEST(ModelMembers, MustAgreeWithTheTensors) {
   const auto error_with = [](const std::string& from, const std::string& to) {
-    std::string bytes(*encode_model_file(mixed_model()));
+    std::string bytes = unchecked_file_bytes(mixed_model());
     bytes.replace(bytes.find(from), from.size(), to);
     return error_of([&] { return decode_model(bytes, "m"); });
   };

@@ -56,7 +56,16 @@ TEST(ModelUpgrade, ReleasedFilesKeepTheirTensorsAndLeaveNoLegacyMetadata) {
       EXPECT_FALSE(model.metadata.contains(key)) << key;
     }
   }
-  EXPECT_GE(files, 11);
+  EXPECT_GE(files, 13);
+}
+
+TEST(ModelUpgrade, VerifiesTheWeightsOfAFileWithoutAChecksum) {
+  std::string bytes = read_file(
+      GRADMILL_SOURCE_DIR "/tests/data/models-0.3/parcels-regressor.safetensors", 1 << 24);
+  bytes[bytes.size() - 4] ^= 1;
+  EXPECT_EQ(error_of([&] { return decode_model(bytes, "m"); }),
+            "m: is damaged or truncated: its weights do not match its parameters_sha256; replace "
+            "it with an intact copy");
 }
 
 TEST(ModelUpgrade, RejectsAnUnknownFormatVersion) {
@@ -64,7 +73,7 @@ TEST(ModelUpgrade, RejectsAnUnknownFormatVersion) {
     EXPECT_EQ(upgraded(float_model(), {{"format", format}}, {"relu"}).problem,
               float_model().problem);
   }
-  for (const std::string format : {"gradmill 2", "gradmill 7"}) {
+  for (const std::string format : {"gradmill 2", "gradmill 8"}) {
     EXPECT_THAT(upgrade_error(float_model(), {{"format", format}}),
                 HasSubstr(format + "', which this release cannot read"));
   }

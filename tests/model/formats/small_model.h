@@ -4,6 +4,7 @@
 #include "ml/mlp/mlp_member.h"
 #include "ml/parameter_bytes.h"
 #include "model/formats/model_file.h"
+#include "model/formats/stored_model.h"
 
 namespace gradmill::formats {
 
@@ -18,6 +19,15 @@ inline ModelFile zero_model(const std::vector<std::uint32_t>& units) {
 
 inline std::string file_bytes(const ModelFile& model) {
   return std::string(*encode_model_file(model));
+}
+
+/// Returns a file of the last format without a checksum, so that edits reach the parser.
+inline std::string unchecked_file_bytes(const ModelFile& model) {
+  std::string bytes = file_bytes(model);
+  const std::string_view checksum = R"("checksum":"01234567",)";
+  bytes.replace(bytes.find(R"("checksum")"), checksum.size(), checksum.size(), ' ');
+  bytes.replace(bytes.find(kModelFormat), kModelFormat.size(), kFormatWithoutChecksum);
+  return bytes;
 }
 
 /// Concatenates the members' tensors.
