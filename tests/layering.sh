@@ -58,7 +58,7 @@ declare -A allowed=(
   [client/login]="net/pki"
   [client/request]="$models base/program engine client/login"
   [client/link]="engine model net/rpc protocol wire"
-  [client/files]="$models engine wire client/link"
+  [client/files]="$models engine model/exchange wire client/link"
   [client/report]="$models base/program engine model/exchange wire client/request"
   [client/commands]="$models base/program engine model/exchange net/pki net/rpc wire client/adapter client/files
                      client/link client/login client/report client/request model_server net/http"

@@ -45,7 +45,7 @@ def train_and_test(cluster, test, *arguments):
     start = time.monotonic()
     job = cluster.client("train", *arguments, "--model", "network")
     seconds = time.monotonic() - start
-    scores = cluster.client("predict", "network", test, "--labelled")["metrics"]
+    scores = cluster.client("predict", job["registered"], test, "--labelled")["metrics"]
     return seconds, scores["accuracy"], job["metrics"]
 
 

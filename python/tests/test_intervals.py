@@ -78,7 +78,7 @@ def test_a_feature_widens_the_intervals_in_every_interface(cluster, options):
     cluster.client("job", "submit", "predict", "--model", name, "--data", "new.csv", "--id", name)
     request = f"predictions?model={name}&interval=0.9", test.to_csv(index=False).encode()
     for output in (
-        cluster.client("predict", name, "new.csv", "--interval", "0.9"),
+        cluster.client("predict", f"{name}@1", "new.csv", "--interval", "0.9"),
         cluster.client("job", "output", name, "--interval", "0.9"),
         json.load(http(cluster, *request)),
         json.load(http(cluster, f"jobs/{name}/predictions?interval=0.9&rows_max=3000")),

@@ -117,7 +117,7 @@ def test_every_interface_applies_the_threshold(place, threshold):
     place.client("train", "train.csv", "--preset", "fast", "--metric", "f1", "--model", "clinic")
     client = gradmill.Client(place.addresses)
     model = client.load_model("clinic")
-    shown = place.client("model", "show", "clinic")
+    shown = place.client("model", "show", "clinic@champion")
     assert (shown["positive_class"], shown["metrics"]["threshold"]) == ("ill", model.threshold_)
     assert 0.1 < model.threshold_ < 0.3
     is_ill = model.predict_proba(X)[:, 0] >= (threshold or model.threshold_)
@@ -126,7 +126,10 @@ def test_every_interface_applies_the_threshold(place, threshold):
     assert model.predict(X, threshold=threshold and {"ill": threshold}).tolist() == expected
     assert client.predict("clinic", X, threshold=threshold).tolist() == expected
     option = ["--threshold", threshold] if threshold else []
-    for command in "predict clinic new.csv", "job submit predict --model clinic --data new.csv":
+    for command in (
+        "predict clinic@champion new.csv",
+        "job submit predict --model clinic --data new.csv",
+    ):
         job = place.client(*command.split(), *option, "--output", "out.csv").get("job_id")
         assert pd.read_csv(place.directory / "out.csv").y.tolist() == expected
 

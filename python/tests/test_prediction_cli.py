@@ -13,7 +13,7 @@ SMALL = "--hidden 8 --members 2 --epochs 5"
 IDS = ["007", "9223372036854775801", "9223372036854775802", "1.50", "NA", 'a,"b"']
 ROUTES = [
     "predict {}.safetensors {}",
-    "predict {} {}",
+    "predict {}@1 {}",
     "job submit predict --batch-size 2 --model {} --data {}",
 ]
 
@@ -72,7 +72,7 @@ def test_bad_rows_get_errors_in_their_place(orders, route):
     assert (short["order_id"], short["late"], invalid["late"]) == ("01", "", "")
     assert "line 2" in short["error"]
     assert "'weight' has 'heavy'" in invalid["error"]
-    assert good == orders.table("predict late new.csv")[0] | {"order_id": "02", "error": ""}
+    assert good == orders.table("predict late@1 new.csv")[0] | {"order_id": "02", "error": ""}
 
 
 @pytest.mark.parametrize("route", ROUTES)
@@ -130,7 +130,7 @@ def test_formats_and_stored_jobs_agree(orders):
 def test_identifiers_are_optional_and_booleans_accept_digits(orders):
     flags = [[5, flag] for flag in (True, False, 1, 0)]
     orders.write("flags.csv", [["weight", "express"], *flags])
-    true, false, digit_1, digit_0 = orders.table("predict cost flags.csv")
+    true, false, digit_1, digit_0 = orders.table("predict cost@1 flags.csv")
     assert list(true) == ["cost"]
     assert digit_1 == true != false == digit_0
 

@@ -51,7 +51,7 @@ def test_texts_without_a_table_and_top_classes():
             "top"
         ]
         assert [entry["label"] for entry in expected] == ["1", "0"]
-        for model in "sky", "sky.safetensors":
+        for model in "sky@1", "sky.safetensors":
             [row] = cluster.client("predict", model, "--text", texts[1], "--top", "2")[
                 "predictions"
             ]

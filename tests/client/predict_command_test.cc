@@ -21,6 +21,8 @@
 namespace gradmill::client {
 namespace {
 
+const std::string kPredictedBy = "predicted by letters@3 on the cluster at h:1\n";
+
 class PredictCommandTest : public testing::Test {
  protected:
   PredictCommandTest() {
@@ -129,20 +131,21 @@ TEST_F(PredictCommandTest, SendsLargeFileInOrderedChunksWithOneHeader) {
 
 TEST_F(PredictCommandTest, ReportsAccuracyForLabelledRows) {
   EXPECT_EQ(run({"--labelled", "--file", file_of("1,0,B\n2,0,A\n3,0,D\n4,0,E\n")}), 0);
-  EXPECT_EQ(err_.str(), "3 of 4 rows correct: accuracy 0.75\n");
+  EXPECT_EQ(err_.str(), "3 of 4 rows correct: accuracy 0.75\n" + kPredictedBy);
 }
 
 TEST_F(PredictCommandTest, ComparesNumericLabelsByValue) {
   link_.served.labels = {"0", "1", "2", "3", "4"};
   EXPECT_EQ(run({"--labelled", "--file", file_of("1,0,01\n2,0,00\n3,0,003\n4,0,4\n")}), 0);
-  EXPECT_EQ(err_.str(), "3 of 4 rows correct: accuracy 0.75\n");
+  EXPECT_EQ(err_.str(), "3 of 4 rows correct: accuracy 0.75\n" + kPredictedBy);
 }
 
 TEST_F(PredictCommandTest, ReportsUnknownLabels) {
   EXPECT_EQ(run({"--labelled", "--file", file_of("1,0,B\n2,0,!\n3,0,D\n4,0,e\n")}), 0);
   EXPECT_EQ(err_.str(),
             "warning: rows with a label unknown to letters@3: 2 of 4, e.g. row 2 with '!'; they "
-            "count as errors\n2 of 4 rows correct: accuracy 0.5\n");
+            "count as errors\n2 of 4 rows correct: accuracy 0.5\n" +
+                kPredictedBy);
 }
 
 TEST_F(PredictCommandTest, PrintsErrorInPlaceOfFailedRow) {
@@ -157,7 +160,8 @@ TEST_F(PredictCommandTest, PrintsErrorInPlaceOfFailedRow) {
   EXPECT_EQ(err_.str(),
             "warning: rows without a prediction: 2 of 4, first at row 2: the values of the row "
             "are too large for the model\n"
-            "2 of 4 rows correct: accuracy 0.5\n");
+            "2 of 4 rows correct: accuracy 0.5\n" +
+                kPredictedBy);
   EXPECT_EQ(run({"--file", path, "--format", "json"}), 0);
   const nlohmann::json shown = nlohmann::json::parse(out_.str());
   EXPECT_EQ(shown.at("warnings").at(0).at("code"), "unusable_rows");

@@ -99,7 +99,7 @@ def test_restored_cluster_accepts_the_same_node_and_login(cluster):
         mv state state.old
         runuser -u gradmill -- gradmill restore monday.backup --state-dir state
         systemctl start gradmill-coordinator""")
-    wait_until(lambda: cluster.attempt("gradmill model show saved").returncode == 0, "the restored model")
+    wait_until(lambda: cluster.attempt("gradmill model show saved@1").returncode == 0, "the restored model")
     cluster.shell("gradmill train /letters --rounds 1 --epochs 1 --hidden 8")
 
 

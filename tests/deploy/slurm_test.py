@@ -28,7 +28,7 @@ def test_jobs_keep_their_weights_while_scaling_up_and_down(programs, slurm):
         assert [size for size in cluster.sizes() if size != 2][-3:] == [3, 1, 0]
 
         # Online predictions also bring a node back.
-        request = ["predict", "letters", LETTERS / "validate_letters.txt"]
+        request = ["predict", "letters@champion", LETTERS / "validate_letters.txt"]
         wait_until(lambda: cluster.call(*request).returncode == 0, "a prediction")
         assert cluster.sizes()[-1] == 1
 

@@ -59,7 +59,7 @@ class Backup(Case):
         self.assertIn("skipped corrupt data of the model m@1", cluster.run("gradmill", "restore", "partial", *target).stdout)
         address = cluster.add_coordinator(*target).address
         cluster.client("file", "get", "intact", "copy")
-        self.assert_fails("missing or corrupt", "gradmill", "model", "export", "m", "--output", "copy.safetensors",
+        self.assert_fails("missing or corrupt", "gradmill", "model", "export", "m@1", "--output", "copy.safetensors",
                           "--coordinator", address, code=1)
         cluster.client("job", "delete", "first")
         cluster.client("model", "delete", "m", "--yes")

@@ -74,7 +74,7 @@ class Contents:
         expect([row["label"] for row in client("predict", "images", DATA / "images")["predictions"]], ["blue", "green", "red"])
         expect(client(*training(3))["parameters_sha256"], self.weights)
         client("model", "rollback", "table")
-        expect(client("predict", "table", "rows.csv")["version"], 1)
+        expect(client("predict", "table@champion", "rows.csv")["version"], 1)
 
 
 class LiveUpgrade(unittest.TestCase):

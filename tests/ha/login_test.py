@@ -56,7 +56,7 @@ class Login(unittest.TestCase):
         self.owner.gradmill("user", "delete", "bob")
         self.assertIn("user was deleted", self.user.gradmill("job", "list", code=5))
         for noun in ("job", "model"):
-            self.assertRegex(self.owner.gradmill(noun, "show", "mine"), r"created by: +bob")
+            self.assertRegex(self.owner.gradmill(noun, "show", "mine@1" if noun == "model" else "mine"), r"created by: +bob")
             self.assertIn(" bob", self.owner.gradmill(noun, "list"))
 
     def test_removed_node_is_locked_out_until_it_gets_a_new_token(self):

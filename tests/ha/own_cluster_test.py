@@ -33,8 +33,10 @@ class OwnCluster(unittest.TestCase):
         self.assertIn("not your default", second.log())
         place = f"on the cluster at {first.address} (gradmill up)"
         self.assertIn(place, self.output_of(*train))
-        self.assertIn(f"fruit@1 {place}", self.output_of(*predict))
-        self.assertIn(f"on the cluster at {first.address}", self.output_of(*predict, GRADMILL_COORDINATOR=first.address))
+        self.assertIn("fruit.safetensors on this machine", self.output_of(*predict))
+        registered = ["predict", "fruit@1", *predict[2:]]
+        self.assertIn(f"fruit@1 {place}", self.output_of(*registered))
+        self.assertIn(f"on the cluster at {first.address}", self.output_of(*registered, GRADMILL_COORDINATOR=first.address))
         for options in (["--local"], ["--threads", 1]):
             self.assertIn("on this machine", self.output_of(*train, *options))
         self.user.gradmill(*train, "--local", GRADMILL_COORDINATOR=first.address)

@@ -282,25 +282,33 @@ TEST_F(Tables, PoorModelIsNotPromotedEvenAfterARestart) {
   EXPECT_EQ(cluster_.ask(train(file("t.csv", 200), rounds())).at("champion"), 2);
 }
 
-TEST_F(Tables, StrayFileDoesNotShadowTheChampion) {
-  const Strings words = {"predict",
-                         "m",
-                         "--row",
-                         "1,1",
-                         "--format",
-                         "json",
-                         "--coordinator",
-                         "127.0.0.1:" + std::to_string(cluster_.port())};
-  const auto answering = [&] {
-    return json::parse(run("gradmill", words, std::chrono::seconds(60), directory_.path()).out);
+TEST_F(Tables, BareNameMeansItsFileAndThenTheChampion) {
+  const auto client = [&](const Strings& words) {
+    const Ended ended =
+        run("gradmill",
+            with(words, {"--coordinator", "127.0.0.1:" + std::to_string(cluster_.port())}),
+            std::chrono::seconds(60),
+            directory_.path());
+    return ended.out + ended.err;
   };
   const std::string table = file("t.csv", 50);
-  here(train(table, rounds()));
-  EXPECT_EQ(answering().at("model"), "m.safetensors");
+  const auto expect_use = [&](const std::string& name, const std::string& used) {
+    EXPECT_THAT(client({"predict", name, table}), HasSubstr("predicted by " + used));
+    EXPECT_THAT(client({"evaluate", name, table, "--resamples", "0"}), HasSubstr("using " + used));
+    EXPECT_THAT(client({"explain", name, table}), HasSubstr("using " + used));
+    EXPECT_THAT(client({"model", "show", name}), HasSubstr(used));
+    EXPECT_THAT(client({"model", "export", name, "--output", "copy.npz"}),
+                HasSubstr(used + ": written"));
+    EXPECT_THAT(client({"train", table, "--init-from", name, "--rounds", "1", "--epochs", "1"}),
+                HasSubstr("continuing from " + used));
+  };
   static_cast<void>(error_of(table, rounds()));
-  EXPECT_EQ(answering().at("version"), 1);
+  std::filesystem::copy(directory_.path("m.safetensors"),
+                        directory_.path("m@champion.safetensors"));
+  expect_use("m", "m.safetensors");
+  expect_use("m@champion", "m@1");
   std::filesystem::rename(directory_.path("m.safetensors"), directory_.path("m"));
-  EXPECT_EQ(answering().at("version"), 1);
+  EXPECT_THAT(client({"predict", "m", table}), HasSubstr("predicted by m@1"));
 }
 
 TEST_F(Tables, NoOutputReplacesWhatItsCommandReads) {

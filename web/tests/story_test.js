@@ -78,7 +78,7 @@ describe("the tutorial's story", () => {
 
   it("serves it, warns of a wrong unit, and follows a rollback", async () => {
     const served = await page.context().browser().newPage({ viewport: page.viewportSize() });
-    const { address } = await cluster.serve("penguins", "--coordinator", cluster.address);
+    const { address } = await cluster.serve("penguins@champion", "--coordinator", cluster.address);
     await served.goto(`http://${address}`);
     await see("penguins, version 2", served);
     await upload("Predict a whole file", "kilograms.csv", csv(KILOGRAMS), served);

@@ -153,8 +153,7 @@ wire::ImportModelResponse import_file(const ImportModelRequest& request,
 int run(const ExportModelRequest& request, CoordinatorClient& link, const Console& console) {
   check_model_output(request.output);
   wire::ModelDetails model;
-  const std::optional<std::string> file =
-      request.is_local ? local_model_file(request.model) : resolve_model_file(link, request.model);
+  const std::optional<std::string> file = resolve_model_file(request.model, request.is_local, link);
   if (file) {
     check_distinct_file("--output", request.output, *file, "the model");
     model.model = console.label_paths(*file);

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <filesystem>
 #include <utility>
 
 #include "base/error.h"
@@ -17,11 +16,6 @@
 namespace gradmill::client {
 namespace {
 
-bool is_file(const std::string& path) {
-  std::error_code failure;
-  return std::filesystem::is_regular_file(path, failure);
-}
-
 void report_missing_champion(const std::string& model,
                              std::int64_t version,
                              const Console& console) {
@@ -34,40 +28,6 @@ void report_missing_champion(const std::string& model,
 }
 
 }  // namespace
-
-std::string local_model_file(const std::string& name) {
-  for (const std::string& path : {exchange::is_gradmill_model(name) ? name : "",
-                                  name + ".safetensors",
-                                  name + ".npz",
-                                  name}) {
-    if (is_file(path)) {
-      return path;
-    }
-  }
-  throw Error(ErrorCode::kNotFound,
-              "there is no model file " + quoted_name(name) +
-                  "; a registered model needs gradmill up, a login or --coordinator HOST:PORT");
-}
-
-std::optional<std::string> resolve_model_file(CoordinatorClient& link, const std::string& name) {
-  if (is_file(name) && exchange::has_model_extension(name)) {
-    return name;
-  }
-  if (!exchange::is_gradmill_model(name) && !is_file(name + ".safetensors") &&
-      !is_file(name + ".npz")) {
-    return std::nullopt;
-  }
-  try {
-    static_cast<void>(parse_model_reference(name));
-    static_cast<void>(find_served_model(link, name));
-    return std::nullopt;
-  } catch (const Error& error) {
-    if (error.code() != ErrorCode::kNotFound && error.code() != ErrorCode::kInvalidInput) {
-      throw;
-    }
-    return local_model_file(name);
-  }
-}
 
 wire::ModelDetails resolve_model(CoordinatorClient& link,
                                  const std::string& reference,
@@ -95,10 +55,18 @@ NamedModel read_named_model(const std::string& name,
                             bool is_local,
                             CoordinatorClient& link,
                             const Console& console) {
-  if (const auto file = is_local ? local_model_file(name) : resolve_model_file(link, name)) {
-    return {console.label_paths(name), exchange::read_model_file(*file)};
+  const auto report = [&](const std::string& used) {
+    if (used != name) {
+      console.print_line("using ", used);
+    }
+  };
+  if (const auto file = resolve_model_file(name, is_local, link)) {
+    NamedModel model = {console.label_paths(name), exchange::read_model_file(*file)};
+    report(*file);
+    return model;
   }
   const ServedModel version = resolve_served_model(link, name, console);
+  report(reference_of(version));
   return {reference_of(version), fetch_model(link, version.file)};
 }
 

@@ -55,12 +55,12 @@ class ModelRunner {
       : link_(link),
         coverage_(request.rows.interval),
         options_{.threads = usable_processors(), .stop = console.stop} {
-    if (const std::optional<std::string> file = request.is_local
-                                                    ? local_model_file(request.model)
-                                                    : resolve_model_file(link, request.model)) {
+    if (const std::optional<std::string> file =
+            resolve_model_file(request.model, request.is_local, link)) {
       if (!request.nodes.empty()) {
         throw invalid_input("--node requires a registered model, but " +
-                            console.label_paths(*file) + " is a file");
+                            console.label_paths(*file) +
+                            " is a file; use NAME@champion or NAME@VERSION");
       }
       check_distinct_file("--output", request.output, *file, "the model");
       model_.model = console.label_paths(*file);
@@ -291,18 +291,23 @@ int predict_input(const PredictRequest& request,
   return program::kSucceeded;
 }
 
-/// Says where a model's name has led, unless the user has chosen that place for this command.
+/// Says which file or version a model's name has led to, and where it runs. JSON output has the
+/// model's name itself.
 void show_place(const CommonRequest& request,
                 const std::string& work,
                 bool uses_nodes,
                 const Console& console) {
-  const bool is_default =
-      request.is_local ? request.choice == ClusterChoice::kNone
-                       : !request.coordinators.empty() &&
-                             program::address_list(request.coordinators) == default_coordinator();
-  if (is_default && request.format == Format::kText) {
+  if (request.format == Format::kText) {
     console.print_line(work, ' ', uses_nodes ? place_of_work(request) : "on this machine");
   }
+}
+
+/// Returns whether the user has chosen neither a cluster nor --local for this command.
+bool has_default_place(const CommonRequest& request) {
+  return request.is_local
+             ? request.choice == ClusterChoice::kNone
+             : !request.coordinators.empty() &&
+                   program::address_list(request.coordinators) == default_coordinator();
 }
 
 }  // namespace
@@ -311,19 +316,23 @@ int run(const PredictRequest& request, CoordinatorClient& link, const Console& c
   check_prediction_output(request.output);
   ModelRunner runner(request, link, console);
   const int code = predict_input(request, runner, link, console);
-  const bool is_path = runner.model().version == 0 && runner.model().model == request.model;
-  if (code == program::kSucceeded && !is_path) {
-    show_place(
-        request, "predicted by " + reference_of(runner.model()), runner.uses_nodes(), console);
+  const std::string used = reference_of(runner.model());
+  if (code == program::kSucceeded && (used != console.label_paths(request.model) ||
+                                      (runner.model().version > 0 && has_default_place(request)))) {
+    show_place(request, "predicted by " + used, runner.uses_nodes(), console);
   }
   return code;
 }
 
 int run(const EmbedRequest& request, CoordinatorClient& link, const Console& console) {
   check_prediction_output(request.output);
-  if (!request.is_local && !resolve_model_file(link, request.model)) {
-    show_place(request, "embedding with " + request.model, true, console);
-    return run_embedding_job(request, link, console);
+  if (!resolve_model_file(request.model, request.is_local, link)) {
+    EmbedRequest pinned = request;
+    pinned.model = reference_of(resolve_served_model(link, request.model, console));
+    if (pinned.model != request.model || has_default_place(request)) {
+      show_place(request, "embedding with " + pinned.model, true, console);
+    }
+    return run_embedding_job(pinned, link, console);
   }
   PredictRequest local;
   local.is_local = true;
@@ -335,7 +344,7 @@ int run(const EmbedRequest& request, CoordinatorClient& link, const Console& con
   local.items = request.items;
   ModelRunner runner(local, link, console);
   runner.use_embeddings();
-  if (runner.model().model != request.model) {
+  if (runner.model().model != console.label_paths(request.model)) {
     show_place(request, "embedding with " + runner.model().model, false, console);
   }
   return predict_input(local, runner, link, console);

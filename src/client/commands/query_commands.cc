@@ -148,8 +148,7 @@ Query show_model(const Arguments& given) {
              auto& link, auto& console, Format format) {
     std::string name = model;
     with_staged_inputs({&name}, link, console, [&](const Console& labelled, const auto&) {
-      const std::optional<std::string> file =
-          local ? local_model_file(name) : resolve_model_file(link, name);
+      const std::optional<std::string> file = resolve_model_file(name, local, link);
       file ? show_model_file(*file, format, labelled) : show_version(name, format, link, labelled);
     });
   };

@@ -64,9 +64,8 @@ model_server::ModelSource watch_registered_model(CoordinatorClient& link,
 model_server::ModelSource source_to_serve(ServeSettings& settings,
                                           CoordinatorClient& link,
                                           const Console& console) {
-  const std::optional<std::string> file = settings.is_local
-                                              ? local_model_file(settings.model)
-                                              : resolve_model_file(link, settings.model);
+  const std::optional<std::string> file =
+      resolve_model_file(settings.model, settings.is_local, link);
   const ModelReference reference =
       file ? ModelReference{std::filesystem::path(*file).stem(), 0, std::string(kChampion)}
            : parse_model_reference(settings.model);

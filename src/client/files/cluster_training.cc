@@ -8,6 +8,7 @@
 #include <fmt/core.h>
 
 #include "client/files/download.h"
+#include "client/files/model_argument.h"
 #include "client/link/lookups.h"
 #include "engine/embed/backbone_source.h"
 #include "protocol/model_name.h"
@@ -21,17 +22,6 @@
 
 namespace gradmill::client {
 namespace {
-
-/// Looks up a model reference.
-std::optional<ServedModel> find_registered(CoordinatorClient& link,
-                                           const std::string& reference) try {
-  return find_served_model(link, reference);
-} catch (const Error& error) {
-  if (error.code() != ErrorCode::kNotFound && error.code() != ErrorCode::kInvalidInput) {
-    throw;
-  }
-  return std::nullopt;
-}
 
 /// Returns the version of model `name` whose model file is `file`, if there is one.
 std::optional<ServedModel> find_version_with_file(CoordinatorClient& link,
@@ -62,28 +52,36 @@ std::vector<engine::StoredFile> open_stored_files(CoordinatorClient& link,
   return opened;
 }
 
-/// Returns the file `name`, or else the registered model of that name.
-SharedBytes find_initial_model(CoordinatorClient& link, const std::string& name) try {
-  return engine::local_initial_model(name);
-} catch (const Error& as_file) {
+/// Returns the model file or the registered model `name`.
+SharedBytes find_initial_model(CoordinatorClient& link,
+                               const model::ImportOptions& options,
+                               const std::string& name) {
+  const auto report = [&](const std::string& used) {
+    if (used != name && options.on_message) {
+      options.on_message("continuing from " + used);
+    }
+  };
+  const std::optional<std::string> file = resolve_model_file(name, /*is_local=*/false, link);
   std::optional<ServedModel> registered;
   try {
-    registered = find_registered(link, name);
-  } catch (const Error& as_model) {
-    if (as_model.code() != ErrorCode::kUnreachable) {
+    registered = file ? std::nullopt : find_registered(link, name);
+  } catch (const Error& error) {
+    if (error.code() != ErrorCode::kUnreachable) {
       throw;
     }
-    throw invalid_input(std::string(as_file.what()) +
-                        "; the registry could not be searched: " + as_model.what());
-  }
-  if (!registered) {
+    static_cast<void>(engine::local_initial_model(name));  // A mistyped path is the likelier cause.
     throw;
   }
-  return link.get_blob(registered->file).bytes;
+  if (registered) {
+    report(version_reference(registered->model, registered->version));
+    return link.get_blob(registered->file).bytes;
+  }
+  report(file.value_or(name));
+  return engine::local_initial_model(file.value_or(name));
 }
 
-/// Finds `wanted` in the registry, or else imports it like engine::local_backbone() and registers
-/// it.
+/// Finds `wanted` in the registry, unless it means a file. Otherwise imports it like
+/// engine::local_backbone() and registers it.
 ServedModel resolve_backbone(CoordinatorClient& link,
                              const std::string& wanted,
                              const model::ImportOptions& options) {
@@ -92,8 +90,10 @@ ServedModel resolve_backbone(CoordinatorClient& link,
     if (const auto found = wire::find_imported_backbone(find_models(link, ""), wanted, backbone)) {
       return find_served_model(link, *found);
     }
-  } else if (const auto registered = find_registered(link, wanted)) {
-    return *registered;
+  } else if (!resolve_model_file(wanted, /*is_local=*/false, link)) {
+    if (const auto registered = find_registered(link, wanted)) {
+      return *registered;
+    }
   }
   const Blob file = engine::local_backbone(backbone, options).file;
   const std::string name = is_hub_source(backbone) ? backbone_model_name(backbone)
@@ -128,7 +128,7 @@ engine::Resolvers cluster_resolvers(CoordinatorClient& link,
   resolvers.backbone = [&link, options](const std::string& name) {
     return engine::registered_backbone(resolve_backbone(link, name, options));
   };
-  resolvers.initial_model = std::bind_front(find_initial_model, std::ref(link));
+  resolvers.initial_model = std::bind_front(find_initial_model, std::ref(link), options);
   resolvers.check_finetune = [&link, nodes] {
     wire::check_finetune_nodes(find_nodes(link), nodes);
   };
