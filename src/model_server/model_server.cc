@@ -21,7 +21,7 @@ void log_request(const http::Request& request, const http::Response& response, D
                         {"method", request.method},
                         {"path", request.path.substr(0, 200)},
                         {"status", response.status},
-                        {"bytes", response.body.size()},
+                        {"bytes", response.body_bytes()},
                         {"ms", std::round(to_seconds(time) * 1e6) / 1e3}}});
 }
 

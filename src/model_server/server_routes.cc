@@ -1,5 +1,7 @@
 #include "model_server/server_routes.h"
 
+#include <mutex>
+
 #include "model_server/model_document.h"
 #include "rest/inference/routes.h"
 #include "rest/static_files.h"
@@ -35,10 +37,28 @@ http::Response report_health(ServerCall& /*call*/) {
   return {.type = rest::kPlainText, .body = "ok\n"};
 }
 
-http::Response describe_api(ServerCall& call) {
-  const auto described = call.is_authorised ? call.state.host.current() : nullptr;
-  return rest::json_response(model_document(call.operations, described.get()));
-}
+/// Builds the OpenAPI document once for each version, and once for callers without the token.
+class ApiDocuments {
+ public:
+  http::Response respond(ServerCall& call) {
+    const std::lock_guard lock(mutex_);
+    const auto described = call.is_authorised ? call.state.host.current() : nullptr;
+    std::optional<rest::StaticFile>& file = described ? with_model_ : without_model_;
+    if (!file || (described && described != model_.lock())) {
+      const std::string text =
+          rest::json_response(model_document(call.operations, described.get())).body;
+      file = rest::StaticFile(rest::kJson, share_bytes(text));
+      model_ = described ? described : model_;
+    }
+    return (*file)(call);
+  }
+
+ private:
+  std::mutex mutex_;  // Guards the members below.
+  std::weak_ptr<const rest::TableModel> model_;
+  std::optional<rest::StaticFile> with_model_;
+  std::optional<rest::StaticFile> without_model_;
+};
 
 std::vector<ServerRoute> monitoring_routes() {
   const auto as_text = [](ServerRoute route) -> ServerRoute {
@@ -58,6 +78,8 @@ std::vector<ServerRoute> monitoring_routes() {
 }  // namespace
 
 std::vector<ServerRoute> server_routes(const ServerOptions& options) {
+  const auto describe_api =
+      std::bind_front(&ApiDocuments::respond, std::make_shared<ApiDocuments>());
   std::vector<ServerRoute> routes = {{"GET /openapi.json", "getOpenApi", "", describe_api}};
   const auto add = [&](std::string_view group, const auto& some) {
     for (const auto& given : some) {

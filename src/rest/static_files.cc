@@ -11,7 +11,7 @@
 namespace gradmill::rest {
 namespace {
 
-std::string gzipped(std::string bytes) {
+std::string gzipped(std::string_view bytes) {
   constexpr int kWithGzipHeader = MAX_WBITS + 16;
   z_stream stream{};
   if (::deflateInit2_(&stream,
@@ -26,7 +26,7 @@ std::string gzipped(std::string bytes) {
   }
   const std::unique_ptr<z_stream, decltype(&deflateEnd)> end(&stream, &deflateEnd);
   std::string packed(::deflateBound(&stream, bytes.size()), '\0');
-  stream.next_in = reinterpret_cast<Bytef*>(bytes.data());
+  stream.next_in = reinterpret_cast<Bytef*>(const_cast<char*>(bytes.data()));
   stream.avail_in = static_cast<uInt>(bytes.size());
   stream.next_out = reinterpret_cast<Bytef*>(packed.data());
   stream.avail_out = static_cast<uInt>(packed.size());
@@ -43,7 +43,8 @@ auto serve_embedded(std::string_view name, std::string_view type) {
   };
   return [name, type, cache = std::make_shared<Cache>()](const Call& call) {
     std::call_once(cache->once, [&] {
-      cache->file = std::make_unique<const StaticFile>(type, embedded_file(name));
+      cache->file = std::make_unique<const StaticFile>(
+          type, std::make_shared<const std::string_view>(embedded_file(name)));
     });
     return (*cache->file)(call);
   };
@@ -51,11 +52,11 @@ auto serve_embedded(std::string_view name, std::string_view type) {
 
 }  // namespace
 
-StaticFile::StaticFile(std::string_view type, std::string_view bytes)
+StaticFile::StaticFile(std::string_view type, SharedBytes bytes)
     : type_(type),
-      plain_(bytes),
-      packed_(gzipped(plain_)),
-      tag_("W/\"" + sha256(plain_).hex().substr(0, 16) + '"') {}
+      plain_(std::move(bytes)),
+      packed_(share_bytes(gzipped(*plain_))),
+      tag_("W/\"" + sha256(*plain_).hex().substr(0, 16) + '"') {}
 
 http::Response StaticFile::operator()(const Call& call) const {
   http::Response response = {.type = type_,
@@ -64,9 +65,9 @@ http::Response StaticFile::operator()(const Call& call) const {
     response.status = 304;
   } else if (call.request().header("accept-encoding").find("gzip") != std::string_view::npos) {
     response.headers.emplace_back("Content-Encoding", "gzip");
-    response.body = packed_;
+    response.source = http::stream_of(packed_);
   } else {
-    response.body = plain_;
+    response.source = http::stream_of(plain_);
   }
   return response;
 }

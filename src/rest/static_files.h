@@ -4,22 +4,24 @@
 #include <string>
 #include <string_view>
 
+#include "base/blob.h"
 #include "rest/route.h"
 
 namespace gradmill::rest {
 
-/// An immutable response with an ETag and a precompressed copy.
+/// An immutable response with an ETag and a precompressed copy. All connections share its bytes, so
+/// a client that does not read costs no memory. Thread-safe.
 class StaticFile {
  public:
   /// `type` must refer to a literal.
-  StaticFile(std::string_view type, std::string_view bytes);
+  StaticFile(std::string_view type, SharedBytes bytes);
 
   [[nodiscard]] http::Response operator()(const Call& call) const;
 
  private:
   std::string_view type_;
-  std::string plain_;
-  std::string packed_;
+  SharedBytes plain_;
+  SharedBytes packed_;
   std::string tag_;
 };
 

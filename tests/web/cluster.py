@@ -214,6 +214,15 @@ class Case(unittest.TestCase):
         peer.sendall(first)
         return peer
 
+    def check_that_unread_responses_take_no_memory(self):
+        size = len(self.ok("GET /swagger-ui.js"))
+        self.assertGreater(size, 1e6)
+        with self.memory_grows_below(100 * size / 1e6 / 4):
+            peers = [self.connect(b"GET /swagger-ui.js HTTP/1.1\r\nHost: localhost\r\n\r\n") for _ in range(100)]
+            self.assertEqual({peer.recv(12) for peer in peers}, {b"HTTP/1.1 200"})
+        for peer in peers:
+            peer.close()
+
     @contextlib.contextmanager
     def memory_grows_below(self, megabytes):
         """Asserts a limit on the growth of the coordinator's peak memory."""

@@ -117,6 +117,10 @@ class HostileBytes(Case):
         self.assertEqual(select.select(slow[-1:], [], [], 0)[0], [], "the answer came while they were still there")
         self.assertEqual([statuses(peer) for peer in slow], [[408]] * 200)
 
+    def test_unread_responses_take_no_memory(self):
+        self.start(nodes=0)
+        self.check_that_unread_responses_take_no_memory()
+
     def test_idle_connections_are_evicted(self):
         self.start("--max-http-clients", "4", nodes=0)
         for _ in range(4):

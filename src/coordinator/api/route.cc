@@ -79,14 +79,6 @@ nlohmann::ordered_json with_own_call_id(const Call& call, nlohmann::ordered_json
   return fields;
 }
 
-http::BodySource stream_of(const SharedBytes& bytes) {
-  return {bytes->size(), [bytes, sent = std::size_t{0}](std::size_t bytes_max) mutable {
-            const std::string_view part = bytes->substr(sent, bytes_max);
-            sent += part.size();
-            return part;
-          }};
-}
-
 http::Fields::value_type attachment_header(std::string_view name) {
   return {"Content-Disposition", "attachment; filename*=UTF-8''" + http::percent_encode(name)};
 }

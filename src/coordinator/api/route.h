@@ -28,6 +28,7 @@
 
 namespace gradmill::coordinator::web {
 
+using http::stream_of;
 using rest::embedded_file;
 using rest::json_line;
 using rest::json_response;
@@ -97,8 +98,6 @@ using Routes = std::vector<Route>;
 /// clients cannot collide. Throws Error(kInvalidInput).
 [[nodiscard]] nlohmann::ordered_json with_own_call_id(const Call& call,
                                                       nlohmann::ordered_json fields);
-/// Returns a response body that sends `bytes` without copying them.
-[[nodiscard]] http::BodySource stream_of(const SharedBytes& bytes);
 /// Returns the header that makes a browser save the response as the file `name`.
 [[nodiscard]] http::Fields::value_type attachment_header(std::string_view name);
 /// Validates a page size. Throws Error(kInvalidInput) unless it is from 1 to 1000.

@@ -151,24 +151,31 @@ class Connection final : public Exchange {
       send_from_source(head, *response.source);
       return keep_alive;
     }
-    send(std::move(head), has_body ? std::move(response.body) : std::string());
-    if (response.stream && has_body) {
-      mark_busy();
-      serve_server_sent_events(socket_, limits_, response.stream);
+    if (has_body) {
+      head.append(response.body, 0, kTransferChunkBytes);
     }
-    return keep_alive;
-  }
-
-  void send(std::string head, std::string body) {
-    head.append(body, 0, kTransferChunkBytes);
-    if (body.size() > kTransferChunkBytes) {
-      send_in_chunks(std::move(head), OutgoingBody(std::move(body), reservation_, limits_.frame));
+    if (has_body && response.body.size() > kTransferChunkBytes) {
+      std::optional<OutgoingBody> body(
+          std::in_place, std::move(response.body), reservation_, limits_.frame);
+      // Other methods may have had an effect, and their handlers reserve memory beforehand.
+      if (!body->is_within_budget() && request_.method == "GET") {
+        body.reset();
+        return respond(handler_.error_response(
+            request_, {503, "too many large responses are being sent; try again later"}));
+      }
+      send_in_chunks(std::move(head), *body);
     } else {
+      std::string().swap(response.body);
       reservation_.release();
       begin_chunk();
       write_text(socket_, head);
     }
     limits_.idle_tracker->mark_idle(Clock::now());
+    if (response.stream && has_body) {
+      mark_busy();
+      serve_server_sent_events(socket_, limits_, response.stream);
+    }
+    return keep_alive;
   }
 
   void send_from_source(std::string_view head, const BodySource& source) {
@@ -181,7 +188,7 @@ class Connection final : public Exchange {
   }
 
   /// Sends a large response. On entry, `chunk` holds the headers and the first chunk of the body.
-  void send_in_chunks(std::string chunk, OutgoingBody body) {
+  void send_in_chunks(std::string chunk, OutgoingBody& body) {
     const rpc::ScopedAbortCondition abort_condition(socket_,
                                                     [&] { return !body.spill_if_needed(); });
     for (std::size_t sent = kTransferChunkBytes; !chunk.empty(); sent += kTransferChunkBytes) {

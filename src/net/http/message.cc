@@ -50,6 +50,14 @@ Fields Request::parameters() const {
   return all;
 }
 
+BodySource stream_of(const SharedBytes& bytes) {
+  return {bytes->size(), [bytes, sent = std::size_t{0}](std::size_t bytes_max) mutable {
+            const std::string_view part = bytes->substr(sent, bytes_max);
+            sent += part.size();
+            return part;
+          }};
+}
+
 std::string percent_decode(std::string_view text) {
   std::string bytes;
   for (std::size_t n = 0; n < text.size(); ++n) {

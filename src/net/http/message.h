@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/blob.h"
 #include "base/diagnostic.h"
 
 namespace gradmill::http {
@@ -58,6 +59,9 @@ struct BodySource {
   std::function<std::string_view(std::size_t bytes_max)> read;
 };
 
+/// Returns a response body that sends `bytes` without copying them.
+[[nodiscard]] BodySource stream_of(const SharedBytes& bytes);
+
 /// An HTTP response, consisting of a complete body, a body source or an event stream.
 struct Response {
   int status = 200;
@@ -69,6 +73,8 @@ struct Response {
   std::function<void(EventStream&)> stream{};
   std::shared_ptr<void> held{};  ///< An arbitrary resource kept alive until the response is sent.
   std::optional<BodySource> source{};  ///< If set, replaces `body`.
+
+  [[nodiscard]] std::uint64_t body_bytes() const { return source ? source->bytes : body.size(); }
 };
 
 /// An exception that becomes an HTTP error response with a status code and a one-line message.

@@ -12,7 +12,11 @@ OutgoingBody::OutgoingBody(std::string bytes,
       size_(bytes_.size()),
       reservation_(reservation),
       is_reserved_(reservation.try_grow_to(size_)),
-      deadline_(Clock::now() + timeout) {}
+      deadline_(Clock::now() + timeout) {
+  if (!is_reserved_) {
+    static_cast<void>(spill_if_needed());
+  }
+}
 
 bool OutgoingBody::spill_if_needed() {
   if (file_ || (is_reserved_ && !reservation_.has_waiters())) {

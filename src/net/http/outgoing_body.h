@@ -30,6 +30,8 @@ class OutgoingBody {
     reservation_.disk().release();
   }
 
+  /// Returns whether the memory budget or the disk quota covers the body.
+  [[nodiscard]] bool is_within_budget() const { return is_reserved_ || file_; }
   /// Spills the HTTP response body to disk under memory pressure; call this several times per
   /// second. Returns false if the response should be aborted because the body cannot be spilled and
   /// its timeout has expired.

@@ -34,8 +34,7 @@ std::string serialize_headers(const Response& response) {
     add("Content-Type", response.type);
   }
   if (!response.stream && response.status != 304) {
-    add("Content-Length",
-        std::to_string(response.source ? response.source->bytes : response.body.size()));
+    add("Content-Length", std::to_string(response.body_bytes()));
   }
   bool has_tag = false;
   for (const auto& [name, value] : response.headers) {

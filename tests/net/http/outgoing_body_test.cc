@@ -1,10 +1,15 @@
 #include "net/http/outgoing_body.h"
 
+#include <cstdlib>
 #include <deque>
 #include <future>
 #include <thread>
 
 #include <gtest/gtest.h>
+
+#include "base/spill_file.h"
+#include "net/http/connection.h"
+#include "net/rpc/support.h"
 
 namespace gradmill::http {
 namespace {
@@ -53,6 +58,40 @@ TEST_F(OutgoingBodyTest, EnforcesDiskQuotaAndAbortsOnlyForOtherCallers) {
   EXPECT_TRUE(other.spill_if_needed());
   EXPECT_EQ(other.part(kResponseBytes - 1, 2), "x");
   EXPECT_FALSE(second.spill_if_needed());
+}
+
+/// Responds with more than the memory that is set aside for small requests.
+class LargeResponses final : public Handler {
+ public:
+  static constexpr std::size_t kBytes = 9 << 20;
+
+  Response handle(Exchange& /*exchange*/) override { return {.body = std::string(kBytes, 'x')}; }
+  Response error_response(const Request& /*request*/, const HttpError& error) const override {
+    return {.status = error.status};
+  }
+};
+
+TEST(UnreadResponses, AreRefusedBeyondTheBudgetsOfMemoryAndDisk) {
+  const std::string directory = temporary_directory();
+  ::setenv("TMPDIR", "/nonexistent", 1);  // NOLINT(concurrency-mt-unsafe): no other thread runs
+  {
+    LargeResponses handler;
+    rpc::Server server({.name = "http",
+                        .address = {"127.0.0.1", 0},
+                        .message_bytes_max = 4 * LargeResponses::kBytes},
+                       make_protocol([&]() -> Handler& { return handler; }));
+    server.start();
+    std::deque<rpc::test::RawPeer> peers;
+    std::vector<std::string> statuses;
+    for (int n = 0; n < 5; ++n) {
+      rpc::test::RawPeer& peer = peers.emplace_back(Address{"127.0.0.1", server.port()});
+      peer.send("GET / HTTP/1.1\r\nHost: localhost\r\n\r\n");
+      statuses.push_back(peer.receive_slowly(12));
+    }
+    EXPECT_EQ(statuses.front(), "HTTP/1.1 200");
+    EXPECT_EQ(statuses.back(), "HTTP/1.1 503");
+  }
+  ::setenv("TMPDIR", directory.c_str(), 1);  // NOLINT(concurrency-mt-unsafe)
 }
 
 }  // namespace

@@ -8,7 +8,7 @@ namespace {
 
 http::Response openapi(Call& call) {
   static const rest::StaticFile file(
-      kJson, rest::openapi_of({all_routes().begin(), all_routes().end()}).dump());
+      kJson, share_bytes(rest::openapi_of({all_routes().begin(), all_routes().end()}).dump()));
   return file(call);
 }
 
