@@ -5,6 +5,7 @@ The versions take turns. Each line has their medians and ranges; a difference wi
 from __future__ import annotations
 
 import argparse
+import math
 import os
 import statistics
 import sys
@@ -113,6 +114,18 @@ class Comparison:
         train = ["train", table.train, "--label", table.label, *arguments, "--output", "model.safetensors"]
         self._compare(f"train {rows:,} {name}, {recipe}", lambda cluster: local(cluster, *train), 3)
         self._compare(f"  predict {tables.TEST_ROWS:,} rows", predict, 3)
+
+    def load(self) -> None:
+        table = self.directory / "load.csv"
+        table.write_text("a,b,y\n" + "".join(f"{n % 7},{n % 5},{'xy'[n % 2]}\n" for n in range(40)))
+        megabytes = scaled(self.options, 50)
+        units = math.isqrt(megabytes * 1_000_000 // 4)
+        for cluster in self.clusters:
+            local(cluster, "train", table, "--rounds", 1, "--epochs", 1, "--hidden", f"{units},{units}", "--output", "large.safetensors")
+        older = self.clusters[1].directory / "large.safetensors"
+        for title, model in (("own", "large.safetensors"), ("baseline's", older)):
+            self._compare(f"one row, {title} {megabytes} MB model",
+                          lambda cluster: local(cluster, "predict", model, "--row", "1,2"), 15)
 
     def batch(self) -> None:
         rows = self.directory / "letters.csv"
