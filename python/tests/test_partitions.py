@@ -1,6 +1,7 @@
 """Nodes read, encode and predict stored tables in partitions, which these tests make tiny."""
 
 import shlex
+import time
 
 import numpy as np
 import pandas as pd
@@ -52,6 +53,18 @@ def cluster():
     with Workspace() as workspace:
         start(workspace).json(f"{TRAIN} store:t/t.csv --model shop")
         yield workspace
+
+
+def test_ctrl_c_stops_a_local_read(cluster):
+    """The worker of the first partition sends the signal, and then never responds."""
+    worker = cluster.directory / "interrupting"
+    worker.write_text("#!/bin/sh\nkill -INT $PPID\nexec sleep 600\n")
+    worker.chmod(0o755)
+    words = shlex.split(f"{TRAIN} t/groups.parquet --threads 1 --local")
+    start = time.monotonic()
+    ended = cluster.run("gradmill", *words, GRADMILL_PYTHON=str(worker))
+    assert (ended.returncode, ended.stdout) == (130, ""), ended.stderr
+    assert time.monotonic() - start < 30
 
 
 def assert_same_as_local(cluster, stored, local):

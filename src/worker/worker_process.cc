@@ -21,7 +21,6 @@ constexpr int kChannelDescriptor = 3;
 constexpr std::uint32_t kFrameHeaderBytesMax = 1U << 20U;
 constexpr std::uint32_t kFramePayloadBytesMax = 256U << 20U;
 constexpr std::chrono::milliseconds kStopCheckInterval{100};
-constexpr std::chrono::milliseconds kCancellationGrace{1500};
 
 struct FrameSizes {
   std::uint32_t header;
@@ -114,7 +113,7 @@ void WorkerProcess::await(short events, const Request& request) {
     const TimePoint now = TimePoint::clock::now();
     const bool is_cancelled = request.stop.stop_requested();
     if (is_cancelled) {
-      deadline_ = std::min<TimePoint>(deadline_, now + kCancellationGrace);
+      deadline_ = std::min<TimePoint>(deadline_, now + request.grace);
     }
     if (now >= deadline_) {
       child_.kill();

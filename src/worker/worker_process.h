@@ -24,8 +24,9 @@ struct Request {
   std::string_view payload{};
   int descriptor = -1;  ///< A file to pass to the worker, or -1.
   Duration timeout{};
-  /// Shortens the timeout to a grace period, so that a healthy worker survives a cancellation.
+  /// Shortens the timeout to `grace`, so that a healthy worker survives a cancellation.
   std::stop_token stop{};
+  Duration grace = std::chrono::milliseconds(1500);
 };
 
 /// Untrusted, because a worker parses hostile files.

@@ -126,6 +126,17 @@ TEST_F(PublicApi, ReportsProgressAndStopsOnRequest) {
   EXPECT_EQ(partial.model.predict(data_).rows, 90U);
 }
 
+TEST_F(PublicApi, StopsBeforeItHasEncodedTheTable) {
+  std::stop_source stop;
+  stop.request_stop();
+  options_.values["hidden"] = "60000,60000";  // Only a complete plan finds that this is too large.
+  EXPECT_THAT(
+      [&] {
+        return train(data_, options_, {1, stop.get_token()});
+      },
+      throws_error("interrupted"));
+}
+
 TEST_F(PublicApi, RejectsInvalidOptions) {
   const std::vector<std::pair<std::string, TrainOptions>> cases = {
       {"nonesuch", {.values = {{"label", "nonesuch"}}}},

@@ -36,6 +36,7 @@ TrainResult train_through_coordinator(const ClientOptions& cluster,
                                       engine::TrainingInput input,
                                       const TrainOptions& options) {
   engine::TrainingOptions parsed = engine::parse_training_options(options.values);
+  parsed.stop = stop;
   // Planning is slow, so connecting first also reports an unreachable cluster early.
   const engine::TrainingJob job =
       client::Session(cluster).run(stop, [&](client::CoordinatorClient& link) {

@@ -101,6 +101,7 @@ class TrainCommand {
     check_job_id(request_.job);
     check_outputs(request_, {});
     engine::TrainingOptions options = static_cast<const engine::TrainingOptions&>(request_);
+    options.stop = console_.stop;
     if (options.budget.count() > 0) {
       options.slots = request_.is_local ? static_cast<std::uint64_t>(threads())
                                         : wire::usable_slots(find_nodes(link_), request_.nodes);

@@ -94,6 +94,7 @@ TrainResult train_in_process(engine::TrainingInput input,
     return engine::local_backbone(source, {.stop = run.stop});
   };
   engine::TrainingOptions parsed = engine::parse_training_options(options.values);
+  parsed.stop = run.stop;
   parsed.slots = static_cast<std::uint64_t>(local.threads);
   job::AssembledModel result = engine::train_locally(
       engine::create_training_job(std::move(input), parsed, resolvers), local);

@@ -74,7 +74,7 @@ class TableEncoding {
       throw_if_stopped(options_.stop);
       release_freed_memory();
       const model::Rows rows = model::rows_from(0, part.rows());
-      ml::Shard shard = plan_.signature.shard(part, rows);
+      ml::Shard shard = encode_labelled_rows(plan_.signature, part, rows, options_.stop);
       plan_.embeddings.append_to(shard, part, rows, plan_.signature.text_columns);
       part = {};
       if (const std::size_t index = job_.blobs.size(); index < plan_.shards.size()) {
@@ -187,6 +187,39 @@ void finish_job(TrainingJob& job, const TrainingOptions& options) {
   stored.resize(std::min(stored.size(), kStoredWarningsMax));
   check_specification(job.specification);
   evaluation::check_model_fits_file(job.specification);
+}
+
+ml::Shard encode_features(const model::Signature& signature,
+                          const table::Table& table,
+                          std::span<const std::uint32_t> rows,
+                          const std::stop_token& stop) {
+  constexpr std::size_t kBlockRows = 4096;
+  const table::Encoder& encoder = signature.encoder;
+  if (!encoder.is_compact() ||
+      rows.size() <= kBlockRows) {  // Only compact rows have text, which is slow.
+    return signature.features(table, rows);
+  }
+  std::vector<float> values;
+  values.reserve(rows.size() * encoder.features());
+  for (std::size_t first = 0; first < rows.size(); first += kBlockRows) {
+    throw_if_stopped(stop);
+    const std::vector<float> block =
+        encoder.encode(table, rows.subspan(first, std::min(kBlockRows, rows.size() - first)));
+    values.insert(values.end(), block.begin(), block.end());
+  }
+  return {.rows = static_cast<std::uint32_t>(rows.size()),
+          .features = static_cast<std::uint32_t>(encoder.features()),
+          .values = std::move(values)};
+}
+
+ml::Shard encode_labelled_rows(const model::Signature& signature,
+                               const table::Table& table,
+                               std::span<const std::uint32_t> rows,
+                               const std::stop_token& stop) {
+  ml::Shard shard = signature.ground_truth(table, rows);
+  shard.features = static_cast<std::uint32_t>(signature.encoder.features());
+  shard.values = encode_features(signature, table, rows, stop).values;
+  return shard;
 }
 
 }  // namespace gradmill::engine

@@ -12,4 +12,15 @@ namespace gradmill::engine {
 /// Error(kInvalidInput) if a coordinator would reject the job.
 void finish_job(TrainingJob& job, const TrainingOptions& options);
 
+/// Like Signature::features() and Signature::shard(), but they throw Error(kCancelled) soon after a
+/// stop request.
+[[nodiscard]] ml::Shard encode_features(const model::Signature& signature,
+                                        const table::Table& table,
+                                        std::span<const std::uint32_t> rows,
+                                        const std::stop_token& stop);
+[[nodiscard]] ml::Shard encode_labelled_rows(const model::Signature& signature,
+                                             const table::Table& table,
+                                             std::span<const std::uint32_t> rows,
+                                             const std::stop_token& stop);
+
 }  // namespace gradmill::engine

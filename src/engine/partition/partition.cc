@@ -61,11 +61,12 @@ table::FileTable read_parquet_range(const FileRange& range,
                                     const table::ReadOptions& options,
                                     std::uint64_t bytes_max,
                                     const BlobLoader& load,
-                                    RowOrigins& origins) {
+                                    RowOrigins& origins,
+                                    const std::stop_token& stop) {
   table::ByteInput input(std::make_unique<SparseCopy>(range, load), range.path, bytes_max);
   table::FileTable file;
   file.name = input.name();
-  file.table = table::read_parquet_rows(input, options, range.first_row, range.rows);
+  file.table = table::read_parquet_rows(input, options, range.first_row, range.rows, stop);
   require_input(file.table.rows() == range.rows,
                 file.name + ": has fewer rows than its footer declares; copy or export it again");
   for (std::uint64_t row = 0; row < range.rows; ++row) {
@@ -227,7 +228,8 @@ void add_column_decimals(FileDecimals& all,
 
 PartitionRows read_partition(const Partition& partition,
                              const table::ReadOptions& options,
-                             std::span<const Blob> chunks) {
+                             std::span<const Blob> chunks,
+                             const std::stop_token& stop) {
   BinaryReader::require(!partition.ranges.empty());
   const BlobLoader load = loader_of({chunks.begin(), chunks.end()});
   PartitionRows result;
@@ -237,8 +239,9 @@ PartitionRows read_partition(const Partition& partition,
     result.origins.paths[range.file] = paths.emplace_back(range.path);
     result.origins.has_lines = range.text.has_value();
     table::FileTable& file = files.emplace_back(
-        range.text ? read_text_range(range, options, load, result.origins)
-                   : read_parquet_range(range, options, partition.bytes_max, load, result.origins));
+        range.text
+            ? read_text_range(range, options, load, result.origins)
+            : read_parquet_range(range, options, partition.bytes_max, load, result.origins, stop));
     for (table::Column& column : file.table.columns) {
       table::apply_na_values(column, options.format);
     }

@@ -4,6 +4,7 @@
 #include <map>
 #include <optional>
 #include <span>
+#include <stop_token>
 #include <string>
 #include <vector>
 
@@ -113,10 +114,12 @@ struct PartitionRows {
   FileDecimals decimals;
 };
 
-/// Reads a partition from its chunks(). Throws Error(kInvalidInput), naming the file and line.
+/// Reads a partition from its chunks(). Throws Error(kInvalidInput), naming the file and line,
+/// or Error(kCancelled) after a stop request.
 [[nodiscard]] PartitionRows read_partition(const Partition& partition,
                                            const table::ReadOptions& options,
-                                           std::span<const Blob> chunks);
+                                           std::span<const Blob> chunks,
+                                           const std::stop_token& stop = {});
 
 /// Keeps the first diagnostic of each code and column, and adds the number of the others to it.
 [[nodiscard]] Diagnostics condense(const Diagnostics& of_partitions);

@@ -126,8 +126,10 @@ std::string predict_stage(const job::StageInput& task) {
   const formats::ModelFile file = formats::decode_model(task.attachments.back().bytes, "the model");
   const auto loaded = model::load_model(file, "the model", model::Probabilities::kAsServed);
   const model::Signature& signature = loaded->signature();
-  PartitionRows rows = read_partition(
-      partition, input_read_options(signature, options.reading, options.keep), task.attachments);
+  PartitionRows rows = read_partition(partition,
+                                      input_read_options(signature, options.reading, options.keep),
+                                      task.attachments,
+                                      task.stop);
   PredictedRows part;
   part.rows = rows.table.rows();
   part.decimals = rows.decimals;

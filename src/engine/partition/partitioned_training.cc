@@ -70,9 +70,10 @@ PlanResponse decode_plan_response(const Blob& output) {
 
 std::string profile_stage(const job::StageInput& input) {
   const auto request = decode_binary<PartitionRequest>(input.request);
-  return profile_partition(read_partition(request.partition, request.reading, input.attachments),
-                           parse_training_options(request.options).columns,
-                           request.profile);
+  return profile_partition(
+      read_partition(request.partition, request.reading, input.attachments, input.stop),
+      parse_training_options(request.options).columns,
+      request.profile);
 }
 
 std::string plan_stage(const job::StageInput& input) {
@@ -103,8 +104,10 @@ std::string encode_stage(const job::StageInput& input) {
   const auto request = decode_binary<PartitionRequest>(input.request);
   BinaryReader::require(!input.attachments.empty());
   const SamplePlan plan = decode_plan_response(input.attachments.back()).plan.value();
-  return encode_partition(read_partition(request.partition, request.reading, input.attachments),
-                          request.is_validation ? plan.validation : plan.training);
+  return encode_partition(
+      read_partition(request.partition, request.reading, input.attachments, input.stop),
+      request.is_validation ? plan.validation : plan.training,
+      input.stop);
 }
 
 /// Returns the rate that samples 65,536 rows, or fewer if they are long, with default partitions.

@@ -58,7 +58,8 @@ EncodingRule training_rule(TablePlan& plan, const RowOrigins& origins) {
     keys = row_keys({}, &sample.columns[*schema.group], plan.rows);
     placement.fit_keys(keys, true);
   } else if (keeps_copies_together(plan)) {
-    keys = row_keys(plan.signature.features(sample, plan.rows), nullptr, plan.rows);
+    keys = row_keys(
+        encode_features(plan.signature, sample, plan.rows, plan.options.stop), nullptr, plan.rows);
     placement.fit_keys(keys, false);
   }
   std::vector<double> times(plan.rows.size());

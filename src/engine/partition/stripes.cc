@@ -8,6 +8,7 @@
 #include "base/binary_codec.h"
 #include "base/formats/text.h"
 #include "engine/encode/stored_shards.h"
+#include "engine/encode/table_encoding.h"
 #include "engine/partition/profile.h"
 #include "model/signature.h"
 #include "table/date_text.h"
@@ -61,7 +62,7 @@ class PartitionEncoder {
         rule_(rule),
         signature_{table::Encoder::from_text(rule.encoder), rule.labels} {}
 
-  std::string encode() {
+  std::string encode(const std::stop_token& stop) {
     table_.format.date_format.clear();  // The encoder knows the format of each column.
     signature_.interpret_table(table_);
     rows_ = signature_.labelled_rows(table_);
@@ -72,7 +73,7 @@ class PartitionEncoder {
         rule_.time.empty() ? std::vector<double>(rows_.size())
                            : read_row_times(column(rule_.time), rule_.time_format, rows_);
     writer.write(parse_remaining_text());
-    ml::Shard all = signature_.shard(table_, rows_);
+    ml::Shard all = encode_labelled_rows(signature_, table_, rows_, stop);
     if (!rule_.weight.empty()) {
       const table::Cells& weights = column(rule_.weight).cells;
       for (const std::uint32_t row : rows_) {
@@ -189,9 +190,11 @@ class PartitionEncoder {
 
 }  // namespace
 
-std::string encode_partition(PartitionRows rows, const EncodingRule& rule) {
+std::string encode_partition(PartitionRows rows,
+                             const EncodingRule& rule,
+                             const std::stop_token& stop) {
   try {
-    return PartitionEncoder(rows, rule).encode();
+    return PartitionEncoder(rows, rule).encode(stop);
   } catch (const Error& error) {
     throw Error(error.code(), rows.origins.locate(error.diagnostic()));
   }

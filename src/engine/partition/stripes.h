@@ -44,8 +44,11 @@ struct InvalidCells {
 auto as_tuple(MaybeConst<InvalidCells> auto& cells) { return std::tie(cells.rows, cells.first); }
 
 /// Returns the serialised stripes of a partition, with their rows in random order. Throws
-/// Error(kInvalidInput), naming the file and line, for an unusable class, weight or time.
-[[nodiscard]] std::string encode_partition(PartitionRows rows, const EncodingRule& rule);
+/// Error(kInvalidInput), naming the file and line, for an unusable class, weight or time, and
+/// Error(kCancelled) after a stop request.
+[[nodiscard]] std::string encode_partition(PartitionRows rows,
+                                           const EncodingRule& rule,
+                                           const std::stop_token& stop);
 
 /// Views of encoded partitions, which must outlive it.
 struct Stripes {

@@ -8,6 +8,7 @@
 
 #include "base/error.h"
 #include "base/formats/text.h"
+#include "base/stop.h"
 #include "engine/plan/folds.h"
 #include "engine/plan/training_labels.h"
 #include "ml/metrics/metric.h"
@@ -72,6 +73,7 @@ void analyze_table(TablePlan& plan, const Population* population) {
   }
   plan.job.schema = population != nullptr ? population->infer_schema(plan.data.training, options)
                                           : table::infer_schema(plan.data.training, options);
+  throw_if_stopped(plan.options.stop);
   table::normalize_dates(plan.data.training, plan.job.schema);
   plan.rows = table::canonical_row_order(plan.data.training, plan.job.schema);
   std::vector<std::string> targets;

@@ -63,11 +63,13 @@ class TablePlanner {
     plan_columns(result_, population_);
     const model::Rows labelled = encoder_sample(rows_);  // Before any are held out or repeated.
     choose_plan();
+    throw_if_stopped(options_.stop);
     signature_.check_encoded_size(
         data_.training.rows() + (data_.validation ? data_.validation->rows() : 0),
         options_.feature_bytes_max);
     compute_sample_weights();
     plan_shards(result_, shard_count_, population_ != nullptr);
+    throw_if_stopped(options_.stop);
     add_plan_notes(result_);
     TableOrigin& origin = plan().table;
     origin.suspects_leak = job_.schema.suspects_leak;
@@ -176,6 +178,7 @@ class TablePlanner {
 
   /// Decides how the split treats repeated rows. An ensemble must have been planned already.
   void handle_repeated_rows() {
+    throw_if_stopped(options_.stop);
     repeats_ = classify_repeated_rows(
         data_.training, job_.schema, rows_, is_ensemble() ? network().members : 1, row_count());
     if (repeats_ == RepeatedRows::kSpanFolds && population_ != nullptr) {

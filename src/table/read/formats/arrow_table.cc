@@ -144,8 +144,9 @@ class ArrowTableBuilder {
 
 Table read_through_worker(ByteInput& input,
                           const ReadOptions& options,
-                          const nlohmann::json& request) {
-  TableWorker reader(TableWorker::Library::kArrow, input.name());
+                          const nlohmann::json& request,
+                          const std::stop_token& stop = {}) {
+  TableWorker reader(TableWorker::Library::kArrow, input.name(), stop);
   reader.start(request, input.as_file());
   const std::string header = reader.next().value_or("");
   check_nested_columns(ArrowChunk(header), options, input.name());
@@ -166,9 +167,10 @@ Table read_arrow_table(ByteInput& input, const ReadOptions& options) {
 Table read_parquet_rows(ByteInput& input,
                         const ReadOptions& options,
                         std::uint64_t first,
-                        std::uint64_t count) {
+                        std::uint64_t count,
+                        const std::stop_token& stop) {
   return read_through_worker(
-      input, options, {{"op", "read_arrow"}, {"rows", {first, first + count}}});
+      input, options, {{"op", "read_arrow"}, {"rows", {first, first + count}}}, stop);
 }
 
 }  // namespace gradmill::table

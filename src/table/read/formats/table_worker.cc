@@ -41,12 +41,14 @@ worker::WorkerProcess start_table_process(TableWorker::Library library, const st
 
 }  // namespace
 
-TableWorker::TableWorker(Library library, std::string name)
-    : name_(std::move(name)), process_(start_table_process(library, name_)) {
+TableWorker::TableWorker(Library library, std::string name, std::stop_token stop)
+    : name_(std::move(name)),
+      stop_(std::move(stop)),
+      process_(start_table_process(library, name_)) {
   const char* const module = library == Library::kArrow ? "pyarrow" : "python_calamine";
   try {
-    const worker::Response response = process_.call(
-        {.header = {{"op", "require"}, {"module", module}}, .timeout = kConversionStepTimeout});
+    const worker::Response response =
+        process_.call(request_of({{"op", "require"}, {"module", module}}));
     if (response.is_out_of_memory()) {
       throw with_context(name_, conversion_out_of_memory());
     }
@@ -71,10 +73,17 @@ std::optional<std::string> TableWorker::next() {
   return std::move(response.payload);
 }
 
+worker::Request TableWorker::request_of(nlohmann::json header, int descriptor) const {
+  return {.header = std::move(header),
+          .descriptor = descriptor,
+          .timeout = kConversionStepTimeout,
+          .stop = stop_,
+          .grace = {}};  // The process is not used again.
+}
+
 worker::Response TableWorker::call(const nlohmann::json& request, int descriptor) {
   try {
-    worker::Response response = process_.call(
-        {.header = request, .descriptor = descriptor, .timeout = kConversionStepTimeout});
+    worker::Response response = process_.call(request_of(request, descriptor));
     if (response.text("reason") == "several_sheets") {
       throw invalid_input(
           Diagnostic{.code = "several_sheets",

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <optional>
+#include <stop_token>
 #include <string>
 
 #include "base/descriptor.h"
@@ -15,8 +16,9 @@ class TableWorker {
   enum class Library { kArrow, kCalamine };
 
   /// Starts the process. `name` is the prefix of all messages. Throws Error(kInvalidInput), with
-  /// the install command, if Python or `library` is missing.
-  TableWorker(Library library, std::string name);
+  /// the install command, if Python or `library` is missing. After a request of `stop`, this and
+  /// the other methods kill the process and throw Error(kCancelled).
+  TableWorker(Library library, std::string name, std::stop_token stop = {});
 
   /// Begins the conversion that `request` describes. The worker keeps `file` open.
   void start(const nlohmann::json& request, const Descriptor& file);
@@ -26,9 +28,11 @@ class TableWorker {
   [[nodiscard]] std::optional<std::string> next();
 
  private:
+  [[nodiscard]] worker::Request request_of(nlohmann::json header, int descriptor = -1) const;
   worker::Response call(const nlohmann::json& request, int descriptor = -1);
 
   std::string name_;
+  std::stop_token stop_;
   worker::WorkerProcess process_;
 };
 
