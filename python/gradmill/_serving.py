@@ -68,11 +68,12 @@ def serve(
     ----------
     model : estimator, path or str
         A fitted estimator that has ``save``, a model file, or a registered name. A file is reloaded
-        when it is replaced, and a name follows promotions and rollbacks.
+        when it is replaced, and ``"NAME@champion"`` follows promotions and rollbacks. A bare name
+        means ``NAME.safetensors`` if that file exists.
     port : int, default=8080
         The HTTP port. 0 picks a free port.
     token : str, optional
-        The bearer token that requests must carry.
+        The bearer token that requests must carry, of at least 16 characters.
     cluster : Client or str, optional
         The cluster that has the registered model. By default, that of the command line.
     reload_interval : float, default=1

@@ -57,6 +57,10 @@ void translate_error(const std::exception_ptr& exception, void* /*payload*/) {
     } catch (nb::python_error& failure) {  // Such as KeyboardInterrupt.
       failure.restore();
     }
+  } catch (const std::bad_alloc&) {
+    PyErr_SetString(PyExc_MemoryError,
+                    "out of memory; give the process more memory (see ulimit -v and any container "
+                    "limit), or use a lower n_jobs, less data or a smaller model");
   }
 }
 

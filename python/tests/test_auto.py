@@ -1,9 +1,11 @@
 """The Auto estimators: scikit-learn's conventions, parameters, labels and diagnostics."""
 
 import pickle
+import resource
 import signal
 import sys
 import threading
+from pathlib import Path
 
 import numpy as np
 import pandas as pd
@@ -208,6 +210,17 @@ def test_progress_bar(verbose, is_terminal, is_shown, capsys, monkeypatch):
 def test_invalid_parameter(name, value, message):
     with pytest.raises(ValueError, match=message):
         classifier(**{name: value}).fit(X, y)
+
+
+def test_lack_of_memory_names_a_remedy():
+    previous = resource.getrlimit(resource.RLIMIT_AS)
+    size = int(Path("/proc/self/statm").read_text().split()[0]) * resource.getpagesize()
+    resource.setrlimit(resource.RLIMIT_AS, (size + (200 << 20), previous[1]))
+    try:
+        with pytest.raises(MemoryError, match="give the process more memory"):
+            classifier(hidden_layer_sizes=(6000, 6000), n_estimators=2, n_jobs=1).fit(X, y)
+    finally:
+        resource.setrlimit(resource.RLIMIT_AS, previous)
 
 
 def test_ctrl_c_stops_a_fit():

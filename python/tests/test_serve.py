@@ -13,13 +13,13 @@ import gradmill
 def test_serves_an_estimator_until_the_block_ends():
     X = np.random.default_rng(0).normal(size=(60, 2))
     model = gradmill.AutoRegressor(preset="fast").fit(X, X.sum(axis=1))
-    with gradmill.serve(model, port=0, token="secret", name="sum") as server:
+    with gradmill.serve(model, port=0, token="a-long-enough-secret", name="sum") as server:
         headers = {"Content-Type": "application/json"}
         request = Request(server.url + "/predict", json.dumps(X.tolist()).encode(), headers)
         with pytest.raises(HTTPError, match="401") as refusal:
             urlopen(request)
         refusal.value.close()
-        request.add_header("Authorization", "Bearer secret")
+        request.add_header("Authorization", "Bearer a-long-enough-secret")
         with urlopen(request) as response:
             result = json.load(response)
     assert result["model"] == "sum"

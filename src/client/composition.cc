@@ -84,6 +84,12 @@ int complete(const program::Completion& request) {
 int run_request(const Request& request) {
   const CommonRequest& common =
       std::visit([](const CommonRequest& base) -> const CommonRequest& { return base; }, request);
+  // A closed terminal must not lose a training's progress. A server handles SIGHUP itself.
+  const bool stops_on_hangup =
+      std::holds_alternative<TrainRequest>(request) && !program::is_sighup_ignored();
+  if (stops_on_hangup || common.is_server) {
+    program::block_sighup();
+  }
   const auto open_channel = [&common] { return channel_for(common); };
   const std::unique_ptr<CallChannel> channel = open_channel();
   const std::unique_ptr<RetryTimer> timer = make_retry_timer();
@@ -98,10 +104,14 @@ int run_request(const Request& request) {
   const std::stop_source stop;
   // The signal thread outlives `link`. Destroying the callback waits for a running interrupt().
   const std::stop_callback on_stop(stop.get_token(), [&link] { link.interrupt(); });
-  std::thread([stop] {
-    program::wait_for_stop_signal();
-    interrupted = true;
-    stop.request_stop();
+  std::thread([stop, stops_on_hangup] {
+    const std::function<void()> interrupt = [&stop] {
+      interrupted = true;
+      stop.request_stop();
+    };
+    // SIGHUP never counts as the second signal, because a closing terminal may send it twice.
+    program::wait_for_stop_signal(stops_on_hangup ? interrupt : nullptr);
+    interrupt();
   }).detach();
   const Console console{std::cout,
                         std::cerr,

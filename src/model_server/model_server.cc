@@ -1,10 +1,12 @@
 #include "model_server/model_server.h"
 
 #include <cmath>
+#include <mutex>
 #include <utility>
 
 #include "base/digest.h"
 #include "base/event_log.h"
+#include "base/out_of_memory.h"
 #include "model_server/server_routes.h"
 #include "net/http/connection.h"
 #include "rest/router.h"
@@ -43,6 +45,12 @@ class ModelServer::Site final : public http::Handler {
 
   [[nodiscard]] ServerState& state() { return state_; }
 
+  void set_token(const std::string& token) {
+    const Digest digest = sha256(token);
+    const std::lock_guard lock(token_mutex_);
+    token_ = digest;
+  }
+
   http::Response handle(http::Exchange& exchange) override {
     const TimePoint start = TimePoint::clock::now();
     const http::Request& request = exchange.request();
@@ -66,8 +74,12 @@ class ModelServer::Site final : public http::Handler {
  private:
   /// Compares digests, so that the time taken reveals nothing about the token.
   [[nodiscard]] bool has_token(const http::Request& request) const {
-    return state_.options.token.empty() ||
-           sha256(rest::bearer_token(request).value_or("")) == token_;
+    if (state_.options.token.empty()) {
+      return true;
+    }
+    const Digest given = sha256(rest::bearer_token(request).value_or(""));
+    const std::lock_guard lock(token_mutex_);
+    return given == token_;
   }
 
   http::Response dispatch(ServerCall& call) const {
@@ -103,7 +115,8 @@ class ModelServer::Site final : public http::Handler {
 
   ServerState state_;
   const rest::SourceCheck source_;
-  const Digest token_ = sha256(state_.options.token);
+  mutable std::mutex token_mutex_;
+  Digest token_ = sha256(state_.options.token);  // Guarded by token_mutex_.
   const std::vector<ServerRoute> routes_ = server_routes(state_.options);
   const rest::Operations operations_ = rest::Operations(routes_.begin(), routes_.end());
   const rest::Router router_{operations_};
@@ -112,24 +125,31 @@ class ModelServer::Site final : public http::Handler {
 ModelServer::ModelServer(const ServerOptions& options, ModelSource source)
     : source_(std::move(source)) {
   constexpr int kConnectionsMax = 2048;
-  const auto tls =
-      options.tls ? std::make_shared<const rpc::TlsContext>(*options.tls, rpc::TlsRole::kWebServer)
-                  : nullptr;
+  tls_ = options.tls ? std::make_shared<rpc::TlsContext>(*options.tls, rpc::TlsRole::kWebServer)
+                     : nullptr;
   const ModelRevision first = source_().value();
   origin_ = first.origin;
-  site_ = std::make_unique<Site>(options, first, tls);
+  site_ = std::make_unique<Site>(options, first, tls_);
   server_ = std::make_unique<rpc::Server>(
       rpc::ServerOptions{.name = "model",
                          .address = options.address,
-                         .tls = tls,
+                         .tls = tls_,
                          .clients_max = kConnectionsMax,
                          .message_bytes_max = http::kRequestsBytesMax},
       http::make_protocol([this]() -> http::Handler& { return *site_; }));
-  url_ = (tls ? "https://" : "http://") + Address{options.address.host, server_->port()}.text();
+  url_ = (tls_ ? "https://" : "http://") + Address{options.address.host, server_->port()}.text();
   server_->start();
 }
 
 ModelServer::~ModelServer() = default;
+
+void ModelServer::reload_certificate() {
+  if (tls_) {
+    tls_->reload();
+  }
+}
+
+void ModelServer::set_token(const std::string& token) { site_->set_token(token); }
 
 void ModelServer::log_input_warnings() {
   const InputStatistics inputs = site_->state().host.inputs().value_or(InputStatistics());
@@ -155,7 +175,9 @@ void ModelServer::reload() {
     last_failure_.clear();
   } catch (const std::exception& error) {
     ++state.failed_reloads;
-    if (std::exchange(last_failure_, error.what()) != error.what()) {
+    const std::string failure =
+        dynamic_cast<const std::bad_alloc*>(&error) != nullptr ? kOutOfMemoryAdvice : error.what();
+    if (std::exchange(last_failure_, failure) != failure) {
       log_event({.level = LogLevel::kWarning,
                  .event = "reload_failed",
                  .message = last_failure_ + "; still serving version " +

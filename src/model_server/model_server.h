@@ -28,6 +28,10 @@ class ModelServer {
   /// Switches to the source's model if that has changed, and logs the outcome. After a failure, the
   /// current model keeps serving.
   void reload();
+  /// Reloads the TLS files, if there are any; see rpc::TlsContext::reload().
+  void reload_certificate();
+  /// Replaces the token of a server that was started with one.
+  void set_token(const std::string& token);
   /// Logs the warnings of input monitoring that have appeared since the previous call.
   void log_input_warnings();
   /// Lets the requests in progress finish; see rpc::Server::stop().
@@ -41,6 +45,7 @@ class ModelServer {
   std::string origin_;
   std::set<std::string> warned_columns_;
   std::string last_failure_;  // A lasting failure is logged once.
+  std::shared_ptr<rpc::TlsContext> tls_;
   std::unique_ptr<Site> site_;
   std::unique_ptr<rpc::Server> server_;
 };

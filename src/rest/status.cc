@@ -21,7 +21,9 @@ http::HttpError current_http_error() {
     refusal.log_message = error.log_message();
     return refusal;
   } catch (const std::bad_alloc&) {
-    return {503, "out of memory; try again later"};
+    return {503,
+            "out of memory; send less data per request, try again later, or give the server more "
+            "memory"};
   } catch (const apache::thrift::transport::TTransportException&) {
     throw;
   } catch (const std::exception& error) {

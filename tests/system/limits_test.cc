@@ -209,6 +209,17 @@ TEST(Limits, AddressSpaceSuffices) {
   }
 }
 
+TEST(Limits, LocalTrainingThatRunsOutOfMemoryNamesARemedy) {
+  const ScratchDirectory directory;
+  Process client(
+      with({"/usr/bin/prlimit", "--as=400000000"},
+           command("gradmill",
+                   {"train", GRADMILL_LETTERS, "--threads=1", "--rounds=1", "--hidden=8000,8000"})),
+      directory.path());
+  EXPECT_EQ(client.wait(std::chrono::seconds(60)), 1);
+  EXPECT_THAT(client.err(), testing::HasSubstr("out of memory; give the process more memory"));
+}
+
 TEST(Limits, NodeSurvivesATaskThatRunsOutOfMemory) {
   Cluster::Options options;
   options.load = {"0"};

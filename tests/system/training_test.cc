@@ -249,6 +249,24 @@ TEST(Jobs, CtrlCDetaches) {
   EXPECT_EQ(followed.code, 0) << followed.err;
 }
 
+TEST(LocalTraining, HangupSavesThePartialModelUnlessItIsIgnored) {
+  const ScratchDirectory directory;
+  const std::vector<std::string> train = command(
+      "gradmill",
+      {"train", GRADMILL_LETTERS, "--threads=1", "--rounds=10000", "--epochs=1", "--hidden=4"});
+  Process client(with({"/usr/bin/env", "--default-signal=HUP"}, train), directory.path());
+  ASSERT_TRUE(client.wait_for_output("/10000, accuracy", std::chrono::seconds(60))) << client.err();
+  client.signal(SIGHUP);
+  client.signal(SIGHUP);
+  EXPECT_EQ(client.wait(std::chrono::seconds(30)), 130) << client.err();
+  EXPECT_NE(client.err().find("contains the model after"), std::string::npos) << client.err();
+
+  Process detached(with({"/usr/bin/nohup"}, train), directory.path());
+  ASSERT_TRUE(detached.wait_for_output("/10000, accuracy", std::chrono::seconds(60))) << detached.err();
+  detached.signal(SIGHUP);
+  EXPECT_EQ(detached.wait(std::chrono::milliseconds(500)), -1) << detached.err();
+}
+
 #ifndef __SANITIZE_ADDRESS__
 TEST(LargeModel, MoreThan64MiBIsSentInChunks) {
   const ScratchDirectory directory;

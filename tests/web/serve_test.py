@@ -4,6 +4,9 @@ import concurrent.futures
 import json
 import os
 import pathlib
+import resource
+import shutil
+import signal
 import ssl
 import subprocess
 import threading
@@ -14,6 +17,7 @@ from cluster import BIN, ROOT, ROW, Case, bearer, eventually, fruit
 
 JSON = {"Content-Type": "application/json"}
 CSV = {"Content-Type": "text/csv"}
+TOKEN = "open-sesame-1001-nights"
 
 
 def form(*files):
@@ -35,8 +39,8 @@ class Serve(Case):
         (self.folder / "fruit.csv").write_bytes(fruit())
         self.client("train", "fruit.csv", "--preset", "fast")
 
-    def serve(self, *options, model="fruit"):
-        server = self.launch([BIN / "gradmill", "serve", model, "--port", "0", "--reload-interval", "10ms", *options])
+    def serve(self, *options, model="fruit", reload_interval="10ms"):
+        server = self.launch([BIN / "gradmill", "serve", model, "--port", "0", "--reload-interval", reload_interval, *options])
         self.port = int(server.address.split(":")[1])
         return server
 
@@ -116,7 +120,7 @@ class Serve(Case):
 
     def test_token_tls_cors_and_access_log(self):
         subprocess.run([ROOT / "scripts/make-certs", "certs"], cwd=self.folder, check=True, capture_output=True)
-        (self.folder / "token").write_text("sesame\n")
+        (self.folder / "token").write_text(TOKEN + "\n")
         token, tls = ["--token-file", "token"], ["--tls-cert", "certs/coordinator.crt", "--tls-key", "certs/coordinator.key"]
         for half in (token, tls):
             self.assertIn("--insecure", self.client("serve", "fruit", "--host", "0.0.0.0", *half, code=2))
@@ -128,15 +132,15 @@ class Serve(Case):
         self.assertNotIn("colour", json.dumps(public))
         for path, (method,) in public["paths"].items():
             is_probe = path.endswith("z") or "/health/" in path
-            answer = self.ask(f"{method.upper()} {path.format(model='fruit', version=1)}", None, bearer("sesam"))
+            answer = self.ask(f"{method.upper()} {path.format(model='fruit', version=1)}", None, bearer(TOKEN[:-1]))
             self.assertEqual(answer.status, 200 if is_probe else 401, path)
-        for line, headers, status in (("OPTIONS /predict", {}, 200), ("GET /model", {}, 401), ("GET /model", bearer("sesame"), 200)):
+        for line, headers, status in (("OPTIONS /predict", {}, 200), ("GET /model", {}, 401), ("GET /model", bearer(TOKEN), 200)):
             answer = self.ask(line, None, site | headers)
             self.assertEqual((answer.status, answer.headers["Access-Control-Allow-Origin"]), (status, site["Origin"]))
         answer = self.refused(403, "cross-site", "OPTIONS /predict", None, {"Origin": "https://shop.example.org"})
         self.assertNotIn("Access-Control-Allow-Origin", answer.headers)
         self.assertIn("method=GET path=/model status=401", server.log())
-        self.assertNotIn("sesam", server.log())
+        self.assertNotIn(TOKEN[:-1], server.log())
 
     def test_reloads_under_load_and_survives_bad_files(self):
         self.client("train", "fruit.csv", "--preset", "fast", "--seed", "5", "--output", "other.safetensors")
@@ -169,6 +173,45 @@ class Serve(Case):
             self.assertEqual(self.predict(fruit(), CSV), expected[0])
         self.file.write_bytes(files[1])
         eventually(lambda: self.predict(fruit(), CSV) == expected[1], 30)
+
+    def test_sighup_reloads_the_model_the_token_and_the_certificate(self):
+        def renew(token):
+            shutil.rmtree(self.folder / "certs", ignore_errors=True)
+            subprocess.run([ROOT / "scripts/make-certs", "certs"], cwd=self.folder, check=True, capture_output=True)
+            (self.folder / "token").write_text(token)
+            self.tls = ssl.create_default_context(cafile=self.folder / "certs/ca.crt")
+            self.headers = bearer(token)
+
+        renew(TOKEN)
+        server = self.serve("--token-file", "token", "--tls-cert", "certs/coordinator.crt", "--tls-key", "certs/coordinator.key",
+                            reload_interval="0s")
+        self.assertEqual(self.ok("GET /openapi.json")["info"]["version"], "1")
+        renew(TOKEN.upper())
+        self.file.write_bytes(self.file.read_bytes())
+        server.send_signal(signal.SIGHUP)
+        eventually(lambda: "model_reloaded" in server.log() or server.poll() is not None, 30)
+        self.assertEqual(self.ok("GET /openapi.json")["info"]["version"], "2")
+        self.refused(401, "token", "GET /model", None, bearer(TOKEN))
+
+        (self.folder / "token").write_text("")
+        server.send_signal(signal.SIGHUP)
+        eventually(lambda: "keeping the previous token" in server.log(), 30)
+        self.ok("GET /model")
+        self.refused(401, "token", "GET /model", None, bearer(""))
+
+    def test_unread_responses_take_no_memory(self):
+        self.coordinator = self.serve()
+        self.check_that_unread_responses_take_no_memory()
+
+    def test_lack_of_memory_names_a_remedy(self):
+        server = self.serve()
+        self.predict(ROW)
+        size = int(pathlib.Path(f"/proc/{server.pid}/statm").read_text().split()[0]) * resource.getpagesize()
+        with self.file.open("ab") as file:
+            resource.prlimit(server.pid, resource.RLIMIT_AS, (size + (100 << 20),) * 2)
+            file.truncate(1 << 29)
+        eventually(lambda: "out of memory; give the process more memory" in server.log(), 30)
+        self.predict(ROW)
 
     def test_follows_a_registered_name_and_outlives_the_cluster(self):
         self.client("train", "fruit.csv", "--preset", "fast", "--seed", "5", "--output", "other.safetensors")
@@ -224,5 +267,6 @@ class Serve(Case):
                                    ("fruit --cors-origin shop.example", 2, "https://"),
                                    (f"fruit --port {self.port}", 2, "in use")):
             self.assertRegex(self.client("serve", *words.split(), code=code), rf"\A.*{cause}.*\n\Z")
-        with mock.patch.dict(os.environ, GRADMILL_SERVE_TOKEN=""):
-            self.assertIn("GRADMILL_SERVE_TOKEN", self.client("serve", "fruit", code=2))
+        for token in ("", TOKEN[:15]):
+            with mock.patch.dict(os.environ, GRADMILL_SERVE_TOKEN=token):
+                self.assertRegex(self.client("serve", "fruit", code=2), "GRADMILL_SERVE_TOKEN.*at least 16.*openssl")

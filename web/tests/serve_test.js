@@ -11,11 +11,11 @@ describe("a served model", () => {
     const rows = Array.from({ length: 60 }, (_, n) => `${(n * 7) % 40},${(n * 7) % 40 < 20 ? "no" : "yes"}\n`);
     const table = `size,ripe\n${rows.join("")}`;
     writeFileSync(`${ui.cluster.directory}/fruit.csv`, table);
-    writeFileSync(`${ui.cluster.directory}/token`, "sesame");
+    writeFileSync(`${ui.cluster.directory}/token`, "open_sesame_1001_nights");
     ui.cluster.run(["train", "fruit.csv", "--preset", "fast", "--local"]);
     ui.cluster.url = `http://${(await ui.cluster.serve("fruit", "--local", "--token-file", "token")).address}`;
     await ui.startBrowser();
-    for (const [token, result] of Object.entries({ wrong: /the token is incorrect/i, sesame: "fruit, version 1" })) {
+    for (const [token, result] of Object.entries({ wrong: /the token is incorrect/i, open_sesame_1001_nights: "fruit, version 1" })) {
       await ui.page.getByLabel("Token", { exact: true }).fill(token);
       await ui.press("Continue");
       await ui.see(result);

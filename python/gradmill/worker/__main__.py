@@ -82,7 +82,8 @@ def _exit_on_hangup(channel: socket.socket) -> None:
 
 def main() -> None:
     """Serve requests until the parent closes the socket."""
-    signal.signal(signal.SIGINT, signal.SIG_IGN)  # The parent handles Ctrl-C.
+    for number in signal.SIGINT, signal.SIGHUP:  # The parent handles the terminal's signals.
+        signal.signal(number, signal.SIG_IGN)
     # A worker occupies one slot of a node.
     os.environ.update(OMP_NUM_THREADS="1", OPENBLAS_NUM_THREADS="1", TOKENIZERS_PARALLELISM="false")
     channel = socket.socket(fileno=_CHANNEL_DESCRIPTOR)

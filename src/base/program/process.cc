@@ -15,6 +15,7 @@
 
 #include "base/error.h"
 #include "base/event_log.h"
+#include "base/out_of_memory.h"
 #include "base/program/completion.h"
 #include "base/program/exit_code.h"
 #include "base/program/plain_output.h"
@@ -28,6 +29,19 @@ sigset_t stop_signals() {
   sigaddset(&set, SIGINT);
   sigaddset(&set, SIGTERM);
   return set;
+}
+
+sigset_t hangup_signal() {
+  sigset_t set;
+  sigemptyset(&set);
+  sigaddset(&set, SIGHUP);
+  return set;
+}
+
+/// Returns the signal, or -1 after `timeout`.
+int poll_signal(const sigset_t& set, std::chrono::milliseconds timeout) {
+  const timespec limit = {timeout.count() / 1000, timeout.count() % 1000 * 1'000'000};
+  return ::sigtimedwait(&set, nullptr, &limit);
 }
 
 int wait_for_signal(const sigset_t& set) {
@@ -89,7 +103,7 @@ int run_program(const std::string& name, const std::function<int()>& body) {
     log_failure(error.what());
     return exit_code_of(error.code());
   } catch (const std::bad_alloc&) {
-    log_failure("out of memory");
+    log_failure(kOutOfMemoryAdvice);
     return kJobFailed;
   } catch (const std::system_error& error) {
     // std::thread reports the thread limit as EAGAIN.
@@ -143,10 +157,18 @@ void limit_thread_memory() {
 }
 
 void block_sighup() {
-  sigset_t hangup;
-  sigemptyset(&hangup);
-  sigaddset(&hangup, SIGHUP);
+  const sigset_t hangup = hangup_signal();
   pthread_sigmask(SIG_BLOCK, &hangup, nullptr);
+}
+
+bool is_sighup_ignored() {
+  struct sigaction action {};
+  return ::sigaction(SIGHUP, nullptr, &action) == 0 && action.sa_handler == SIG_IGN;
+}
+
+bool wait_for_sighup(std::chrono::milliseconds timeout, const std::stop_token& stop) {
+  const std::stop_callback wake(stop, [self = ::pthread_self()] { ::pthread_kill(self, SIGHUP); });
+  return poll_signal(hangup_signal(), timeout) == SIGHUP && !stop.stop_requested();
 }
 
 void raise_descriptor_limit() {
@@ -167,8 +189,7 @@ bool poll_stop_signal(std::chrono::milliseconds timeout, const std::function<voi
   if (on_hangup) {
     sigaddset(&awaited, SIGHUP);
   }
-  const timespec limit = {timeout.count() / 1000, timeout.count() % 1000 * 1'000'000};
-  const int first = ::sigtimedwait(&awaited, nullptr, &limit);
+  const int first = poll_signal(awaited, timeout);
   if (first == SIGHUP) {
     on_hangup();
   }

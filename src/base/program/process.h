@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <functional>
+#include <stop_token>
 #include <string>
 
 #include "base/address.h"
@@ -38,6 +39,13 @@ void raise_descriptor_limit();
 /// Blocks SIGHUP so that wait_for_stop_signal() can handle it; by default it terminates the
 /// process. Call it before other threads start.
 void block_sighup();
+
+/// Returns whether the process was started with SIGHUP ignored, as by nohup.
+[[nodiscard]] bool is_sighup_ignored();
+
+/// Waits for SIGHUP, which requires block_sighup() and no other thread that handles it. Returns
+/// false after `timeout` or a stop request.
+[[nodiscard]] bool wait_for_sighup(std::chrono::milliseconds timeout, const std::stop_token& stop);
 
 /// Logs that SIGHUP was ignored. This is the SIGHUP handler of a server without --tls-cert.
 void ignore_hangup();

@@ -1,9 +1,7 @@
 #include "client/commands/serve_command.h"
 
 #include <algorithm>
-#include <condition_variable>
 #include <filesystem>
-#include <mutex>
 
 #include <nlohmann/json.hpp>
 
@@ -32,6 +30,7 @@ struct ServeSettings {
   std::string model;
   bool is_local = false;
   std::chrono::milliseconds reload_interval{};
+  std::optional<std::string> token_file;
   model_server::ServerOptions server;
 };
 
@@ -104,6 +103,47 @@ void announce_model(const model_server::ModelServer& server,
   program::announce_listening(parse_address(url.substr(url.rfind('/') + 1)).value());
 }
 
+/// Returns the bearer token from `file` or else the environment, or "" if none is configured. An
+/// empty token is an error, because it usually means that a secret was not delivered.
+std::string read_serve_token(const std::optional<std::string>& file) {
+  constexpr std::size_t kTokenBytesMin = 16;  // The server does not limit guesses.
+  constexpr std::size_t kTokenBytesMax = 4096;
+  std::optional<std::string> token =
+      file ? read_file(*file, kTokenBytesMax) : environment_variable(kServeTokenVariable);
+  if (!token) {
+    return "";
+  }
+  token->erase(token->find_last_not_of(" \t\r\n") + 1);
+  if (token->size() < kTokenBytesMin ||
+      !std::ranges::all_of(*token, [](char c) { return c > ' ' && c <= '~'; })) {
+    throw invalid_input(std::string(file ? "--token-file" : kServeTokenVariable) +
+                        ": the token must be one word of at least " +
+                        std::to_string(kTokenBytesMin) +
+                        " ASCII characters; create one "
+                        "with: openssl rand -hex 32");
+  }
+  return *token;
+}
+
+std::optional<std::string> token_file_of(const program::Arguments& given) {
+  return given.given("--token-file") ? std::optional(given.text("--token-file")) : std::nullopt;
+}
+
+void reload_credentials(model_server::ModelServer& server,
+                        const std::optional<std::string>& token_file) {
+  server.reload_certificate();
+  try {
+    if (token_file) {
+      server.set_token(read_serve_token(token_file));
+    }
+  } catch (const Error& error) {
+    log_event({.level = LogLevel::kError,
+               .event = "token_reload_failed",
+               .message = std::string(error.what()) + "; keeping the previous token",
+               .plain = true});
+  }
+}
+
 void serve_model(ServeSettings settings,
                  CoordinatorClient& link,
                  const Console& console,
@@ -114,42 +154,21 @@ void serve_model(ServeSettings settings,
   announce_model(server, settings.server.name, console, format);
 
   const bool reloads = settings.reload_interval.count() > 0;
-  std::mutex mutex;
-  std::unique_lock lock(mutex);
-  std::condition_variable_any timer;
-  const auto is_stopped = [&] { return console.stop.stop_requested(); };
-  while (!timer.wait_for(lock,
-                         console.stop,
-                         reloads ? settings.reload_interval : std::chrono::seconds(1),
-                         is_stopped)) {
+  while (!console.stop.stop_requested()) {
+    const bool is_hangup = program::wait_for_sighup(
+        reloads ? settings.reload_interval : std::chrono::seconds(1), console.stop);
+    if (is_hangup) {
+      log_event({.event = "reloading", .message = "SIGHUP: reloading", .plain = true});
+      reload_credentials(server, settings.token_file);
+    }
     server.log_input_warnings();
-    if (reloads) {
+    if ((reloads || is_hangup) && !console.stop.stop_requested()) {
       server.reload();
     }
   }
   if (!server.stop()) {
     program::exit_immediately(program::kSucceeded);
   }
-}
-
-/// Returns the bearer token, or "" if none is configured. An empty token is an error, because it
-/// usually means that a secret was not delivered.
-std::string read_serve_token(const program::Arguments& given) {
-  constexpr std::size_t kTokenBytesMax = 4096;
-  const bool has_file = given.given("--token-file");
-  std::optional<std::string> token = has_file
-                                         ? read_file(given.text("--token-file"), kTokenBytesMax)
-                                         : environment_variable(kServeTokenVariable);
-  if (!token) {
-    return "";
-  }
-  token->erase(token->find_last_not_of(" \t\r\n") + 1);
-  if (token->empty() || !std::ranges::all_of(*token, [](char c) { return c > ' ' && c <= '~'; })) {
-    throw invalid_input(
-        std::string(has_file ? "--token-file" : kServeTokenVariable) +
-        ": the token must be one word in ASCII; create one with: openssl rand -hex 32");
-  }
-  return *token;
 }
 
 std::vector<std::string> read_cors_origins(const program::Arguments& given) {
@@ -175,7 +194,7 @@ model_server::ServerOptions read_server_options(const program::Arguments& given)
   options.name = given.text("--name");
   options.address = {given.host("--host"),
                      static_cast<std::uint16_t>(given.integer("--port", 0, 65'535))};
-  options.token = read_serve_token(given);
+  options.token = read_serve_token(token_file_of(given));
   options.threads =
       static_cast<std::uint64_t>(program::read_threads_option(given).value_or(usable_processors()));
   options.logs_requests = given.flag("--access-log");
@@ -222,8 +241,8 @@ program::CommandLine serve_command_line() {
       .flag("--access-log", "log each request on stderr");
   program::add_log_options(line);
   line.epilogue(
-      "A file is reloaded when it is replaced. A registered name follows promotions and "
-      "rollbacks.\n"
+      "A file is reloaded when it is replaced. NAME@champion follows promotions and rollbacks.\n"
+      "SIGHUP reloads the model, the token file and the certificate.\n"
       "--tls-cert and --tls-key enable HTTPS. Only together with --tls-ca are they also used to\n"
       "connect to the cluster.\n"
       "\n"
@@ -247,6 +266,7 @@ std::optional<Request> parse_serve(const std::vector<std::string>& words) {
   const ServeSettings settings = {.model = given->text(kModel),
                                   .is_local = request.is_local,
                                   .reload_interval = given->duration("--reload-interval"),
+                                  .token_file = token_file_of(*given),
                                   .server = read_server_options(*given)};
   if (!given->given("--reconnect-timeout")) {
     request.reconnect_timeout = {};  // The next reload is the retry.

@@ -46,7 +46,8 @@ struct CommonRequest {
   bool is_local = false;                      ///< True if the command runs without a coordinator.
   std::optional<TlsFiles> tls;                ///< The TLS credentials; unset disables TLS.
   std::vector<std::string> tls_coordinators;  ///< Certificate names accepted as coordinators.
-  bool is_server = false;  ///< Whether --tls-cert without --tls-ca is only for its own port.
+  /// Whether the command handles SIGHUP, and --tls-cert without --tls-ca is only for its own port.
+  bool is_server = false;
   ClusterChoice choice = ClusterChoice::kExplicit;
   Format format = Format::kText;
   /// How long to retry after losing an established connection to the coordinator; 0 disables

@@ -48,10 +48,13 @@ void TlsContext::reload() {
                .plain = true});
     return;
   }
-  log_event({.event = "tls_reloaded",
-             .fields = {{"certificate", files_.cert}},
-             .message = fmt::format("reloaded {}, {} and {}", files_.cert, files_.key, files_.ca),
-             .plain = true});
+  log_event(
+      {.event = "tls_reloaded",
+       .fields = {{"certificate", files_.cert}},
+       .message = files_.ca.empty()
+                      ? fmt::format("reloaded {} and {}", files_.cert, files_.key)
+                      : fmt::format("reloaded {}, {} and {}", files_.cert, files_.key, files_.ca),
+       .plain = true});
 }
 
 bool TlsContext::matches_host(const std::string& host) const {
