@@ -82,7 +82,7 @@ may_include() {
   find_layer "$2"
   [[ -n ${allowed[$from]+listed} ]] || return 1
   [[ $layer == "$from" || " ${allowed[$from]} " == *[[:space:]]"$layer"[[:space:]]* ||
-     ($layer == base && $from != @(gradmill|examples)) || $2 == gradmill/@(diagnostic|error|?(evaluation_)options|explanation|leaderboard|network_types).h ]]
+     ($layer == base && $from != @(gradmill|examples)) || $2 == gradmill/@(diagnostic|error|?(evaluation_)options|explanation|leaderboard|network_types|progress).h ]]
 }
 
 # Succeeds if file $1 may include the third-party or generated header $2.

@@ -226,6 +226,19 @@ struct EpochMetrics {
   6: optional double score    // The job's metric, unless that is the validation error.
 }
 
+/** The mean training loss per row of the batches since the previous point. */
+struct BatchLoss {
+  1: i32 batch,  // The last of these batches, counted from 1 across all epochs.
+  2: double loss
+}
+
+/** What the fit of an image network records besides its learning curve. */
+struct TrainingLog {
+  1: list<BatchLoss> losses,      // At most 256 points, which cover all batches so far.
+  2: list<double> epoch_seconds   // The time of each epoch so far, with its validation; 0 if it
+                                  // is unknown.
+}
+
 /** Faults that a process injects into its own work to demonstrate or test fault tolerance. */
 struct FaultSettings {
   1: double drop_requests,  // Fraction of calls whose connection is closed before they execute.

@@ -75,7 +75,8 @@ struct TaskReport {
   8: i32 attempts,     // Number of attempts at this task, across all nodes.
   9: list<common.EpochMetrics> curve,  // The learning curve, if the task is a fit.
   10: optional i32 candidate,  // The configuration of an ensemble's fit, starting at 1.
-  11: optional i32 fold        // Its cross-validation fold, starting at 1.
+  11: optional i32 fold,       // Its cross-validation fold, starting at 1.
+  12: optional common.TrainingLog training_log  // Set for the fit of an image network.
 }
 
 /** The progress of an ensemble member or a search trial. */
@@ -83,8 +84,9 @@ struct FitStatus {
   1: i32 fit,                         // Fit number, starting at 1.
   2: string node,                     // The address of the fit's node, as host:port.
   3: double fraction,                 // The completed fraction, from 0 to 1.
-  4: list<common.EpochMetrics> curve  // The learning curve. Holds only the latest point unless the
+  4: list<common.EpochMetrics> curve, // The learning curve. Holds only the latest point unless the
                                       // job's details or tasks were requested.
+  5: optional common.TrainingLog training_log  // Set for an image network, with the whole curve.
 }
 
 /** Describes a round that has finished and is stored durably. */
@@ -177,7 +179,7 @@ struct JobStatus {
   17: optional common.Digest parameters_sha256,  // Digest of the weights of the last finished
                                                  // round, or of `best_round` if set.
   18: i64 parameters_bytes,                      // Size of the weights, unless it is an ensemble.
-  31: string stage,  // For a training job: reading, embedding, encoding or fitting.
+  31: string stage,  // Reading, embedding, encoding or fitting for a training job, else predicting.
   32: i64 items,     // Number of images or texts to embed, without those that were cached.
   33: i64 items_done,
   34: optional common.Diagnostic cause,  // The structure of `message`, if the job has failed.
@@ -202,7 +204,16 @@ struct JobStatus {
   36: optional Leaderboard leaderboard,          // Set once a training job has its model.
   29: list<FitStatus> fits,                      // Fits that have started and are not in a round
                                                  // report yet.
-  30: double progress                            // The completed fraction of the job, from 0 to 1.
+  30: double progress,  // The completed fraction of the job. It is 1 only after a success, and never
+                        // decreases, except to its last commit when the coordinator restarts.
+  70: string work_unit,  // What the stage counts: tasks, images, embeddings, rounds or rows. Empty
+                         // if it counts nothing.
+  71: i64 work_done,
+  72: i64 work_total,
+  73: optional double work_per_second,  // The rate behind `seconds_left`.
+  74: optional double seconds_left,  // An estimate of the time until the stage ends. Unset until the
+                                     // job has worked at a representative rate, and while it waits.
+  75: optional double seconds_per_epoch  // The mean for an image network that has been trained.
 }
 
 /** A command that changes the state of a job. */
@@ -262,7 +273,11 @@ struct JobSummary {
   26: double rows_per_second,            // The query rate: rows finished per second over the last
                                          // 10 s; 0 unless the job is running.
   28: double progress,
-  27: optional double seconds_left,      // An estimate, once a running job has made progress.
+  70: string work_unit,
+  71: i64 work_done,
+  72: i64 work_total,
+  73: optional double work_per_second,
+  27: optional double seconds_left,
   21: map<string, double> metrics,       // Validation metrics of the registered version, without
                                          // the per-class scores.
   20: map<string, double> metric         // The name and latest value of the job's metric, if known.

@@ -103,7 +103,8 @@ struct TaskResponse {
   14: bool too_large,              // If FAILED, true when the node is healthy but the model exceeds
                                    // its size limit.
   15: double fraction,             // The completed fraction of a fit, from 0 to 1.
-  16: list<common.EpochMetrics> curve  // A fit's learning curve so far.
+  16: list<common.EpochMetrics> curve,  // A fit's learning curve so far.
+  17: optional common.TrainingLog training_log
 }
 
 struct CancelTaskRequest {

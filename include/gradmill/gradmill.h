@@ -9,4 +9,5 @@
 #include "gradmill/leaderboard.h"
 #include "gradmill/model.h"
 #include "gradmill/network.h"
+#include "gradmill/progress.h"
 #include "gradmill/train.h"

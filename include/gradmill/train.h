@@ -13,13 +13,13 @@
 #include "gradmill/diagnostic.h"
 #include "gradmill/model.h"
 #include "gradmill/options.h"
+#include "gradmill/progress.h"
 
 namespace gradmill {
 
-/// The progress of training. A fit trains one network; fits run in parallel.
-struct TrainProgress {
-  double fraction = 0;          ///< The completed share of all work. It never decreases.
-  std::uint32_t fit = 0;        ///< The zero-based index of the fit that has advanced.
+/// The progress of training, with the latest metrics. A fit trains one model; fits run in parallel.
+struct TrainProgress : JobProgress {
+  std::uint32_t fit = 0;        ///< The zero-based index of the fit that has advanced last.
   std::uint32_t fits = 0;       ///< An upper bound on the number of fits.
   std::uint32_t epoch = 0;      ///< The fit's latest validated epoch, or 0 before the first.
   double training_loss = 0;     ///< In that epoch.
@@ -34,8 +34,8 @@ struct TrainOptions {
   std::optional<Dataset> validation{};   ///< By default, the training data is split.
   std::vector<InputItem> validation_images{};  ///< Likewise, for train_images().
 
-  /// Called on worker threads as fits advance. Calls never overlap. It must not throw; to end
-  /// training, use RunOptions::stop.
+  /// Called on worker threads as the job advances. Calls never overlap. If it throws, it is not
+  /// called again, and training continues; to end training, use RunOptions::stop.
   std::function<void(const TrainProgress&)> on_progress{};
 };
 

@@ -7,7 +7,7 @@ from datetime import timedelta
 
 from gradmill import _core
 
-Progress = Callable[[float], None] | None
+Progress = Callable[[_core.JobProgress], None] | None
 StrPath = str | os.PathLike[str]
 
 
@@ -90,5 +90,5 @@ def _as_list(names: Sequence[str]) -> list[str]:
     return [name.strip() for name in names.split(",")] if isinstance(names, str) else list(names)
 
 
-def _ignore(fraction: float) -> None:
+def _ignore(progress: _core.JobProgress) -> None:
     pass

@@ -258,7 +258,7 @@ class BaseMLP(BaseEstimator, ABC):
                 if self.verbose:
                     _print_epoch(epoch, loss, score)
                 if advance:
-                    advance(epoch / options.max_epochs)
+                    advance(_epoch_progress(epoch, options.max_epochs))
 
             network.fit(data, options, state, thread_count(self.n_jobs), on_epoch)
 
@@ -329,6 +329,14 @@ def _training_data(X: Any, targets: Targets, sample_weight: ArrayLike | None) ->
     if targets.activation == "softmax":
         return data._replace(labels=targets.values)
     return data._replace(targets=np.ascontiguousarray(targets.values, X.dtype))
+
+
+def _epoch_progress(epoch: int, max_epochs: int) -> _core.JobProgress:
+    """Describe a fit without a job. It may converge at any time, so it has no estimate."""
+    progress = _core.JobProgress()
+    progress.stage, progress.unit = "fitting", "epochs"
+    progress.done, progress.total, progress.fraction = epoch, max_epochs, epoch / max_epochs
+    return progress
 
 
 def _print_epoch(epoch: int, loss: float, score: float | None) -> None:

@@ -1,7 +1,6 @@
 // Binds gradmill::Client.
 #include "gradmill/client.h"
 
-#include <atomic>
 #include <string>
 #include <utility>
 
@@ -38,7 +37,7 @@ auto remote_item_call(const Client& client,
 TrainResult train_remotely(const Client& client,
                            Dataset& data,
                            TrainOptions options,
-                           const std::function<void(double)>& on_progress) {
+                           const ProgressCallback& on_progress) {
   return run_training(std::move(options), on_progress, [&](const auto& tracked, const auto& stop) {
     return client.with_stop(stop).train(std::move(data), tracked);
   });
@@ -47,7 +46,7 @@ TrainResult train_remotely(const Client& client,
 TrainResult train_images_remotely(const Client& client,
                                   const std::vector<InputItem>& images,
                                   TrainOptions options,
-                                  const std::function<void(double)>& on_progress) {
+                                  const ProgressCallback& on_progress) {
   return run_training(std::move(options), on_progress, [&](const auto& tracked, const auto& stop) {
     return client.with_stop(stop).train_images(images, tracked);
   });
@@ -56,15 +55,12 @@ TrainResult train_images_remotely(const Client& client,
 nb::bytes fit_network_remotely(const Client& client,
                                const nb::bytes& data,
                                const nb::bytes& fit,
-                               const nb::callable& on_progress) {
+                               const ProgressCallback& on_progress) {
   NetworkTask task = {{data.c_str(), data.size()}, {fit.c_str(), fit.size()}};
-  std::atomic<double> fraction = 0;
-  const std::string result = run_interruptible(
-      [&](const std::stop_token& stop) {
-        return client.with_stop(stop).fit_network(std::move(task),
-                                                  [&](double done) { fraction = done; });
-      },
-      [&] { on_progress(fraction.load()); });
+  const std::string result =
+      run_training({}, on_progress, [&](const auto& tracked, const auto& stop) {
+        return client.with_stop(stop).fit_network(std::move(task), tracked.on_progress);
+      });
   return nb::bytes(result.data(), result.size());
 }
 

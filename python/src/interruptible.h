@@ -5,8 +5,8 @@
 // therefore never runs on a Python thread, but on a new thread whose pool ends with the call.
 #pragma once
 
-#include <atomic>
 #include <functional>
+#include <mutex>
 #include <optional>
 #include <stop_token>
 #include <type_traits>
@@ -42,17 +42,26 @@ auto run_interruptible(Work&& work, const std::function<void()>& poll = {}) {
   }
 }
 
-/// Runs work(TrainOptions, stop_token) as in run_interruptible(), and passes the completed fraction
-/// to `on_progress`, which may be empty.
+using ProgressCallback = std::function<void(JobProgress)>;
+
+/// Runs work(TrainOptions, stop_token) as in run_interruptible(), and passes the job's latest
+/// progress to `on_progress`, which may be empty.
 template <class Work>
-TrainResult run_training(TrainOptions options,
-                         const std::function<void(double)>& on_progress,
-                         Work&& work) {
-  std::atomic<double> fraction = 0;
+auto run_training(TrainOptions options, const ProgressCallback& on_progress, Work&& work) {
+  std::mutex mutex;
+  JobProgress latest;
   std::function<void()> poll;
   if (on_progress) {
-    options.on_progress = [&](const TrainProgress& progress) { fraction = progress.fraction; };
-    poll = [&] { on_progress(fraction); };
+    options.on_progress = [&](const JobProgress& progress) {
+      const std::lock_guard lock(mutex);
+      latest = progress;
+    };
+    poll = [&] {
+      std::unique_lock lock(mutex);
+      JobProgress progress = latest;
+      lock.unlock();
+      on_progress(std::move(progress));
+    };
   }
   return run_interruptible([&](const std::stop_token& stop) { return work(options, stop); }, poll);
 }

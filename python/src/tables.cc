@@ -167,7 +167,7 @@ void bind_model(nb::module_& module) {
 TrainResult train_on_table(Dataset& data,
                            TrainOptions options,
                            int threads,
-                           const std::function<void(double)>& on_progress) {
+                           const ProgressCallback& on_progress) {
   return run_training(std::move(options), on_progress, [&](const auto& tracked, const auto& stop) {
     return train(std::move(data), tracked, {threads, stop});
   });
@@ -176,7 +176,7 @@ TrainResult train_on_table(Dataset& data,
 TrainResult train_on_images(const std::vector<InputItem>& images,
                             TrainOptions options,
                             int threads,
-                            const std::function<void(double)>& on_progress) {
+                            const ProgressCallback& on_progress) {
   return run_training(std::move(options), on_progress, [&](const auto& tracked, const auto& stop) {
     return train_images(images, tracked, {threads, stop});
   });
@@ -210,6 +210,15 @@ void bind_table_training(nb::module_& module) {
       .def_rw("sample_weights", &TrainOptions::sample_weights)
       .def_rw("validation", &TrainOptions::validation)
       .def_rw("validation_images", &TrainOptions::validation_images);
+
+  nb::class_<JobProgress>(module, "JobProgress")
+      .def(nb::init<>())
+      .def_rw("stage", &JobProgress::stage)
+      .def_rw("fraction", &JobProgress::fraction)
+      .def_rw("unit", &JobProgress::unit)
+      .def_rw("done", &JobProgress::done)
+      .def_rw("total", &JobProgress::total)
+      .def_rw("seconds_left", &JobProgress::seconds_left);
 
   bind_leaderboard(module);
   nb::class_<TrainResult>(module, "TrainResult")

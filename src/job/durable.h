@@ -29,6 +29,7 @@ struct TaskReport {
   std::vector<ml::EpochMetrics> curve{};     ///< Fits only.
   std::optional<std::uint32_t> candidate{};  ///< Fits of ensembles only; see ml::FitSpec.
   std::uint32_t fold = 0;
+  ml::TrainingLog log{};
 };
 
 auto as_tuple(MaybeConst<TaskReport> auto& task) {
@@ -42,7 +43,8 @@ auto as_tuple(MaybeConst<TaskReport> auto& task) {
                   task.attempts,
                   task.curve,
                   task.candidate,
-                  task.fold);
+                  task.fold,
+                  task.log);
 }
 
 /// A finished training round, or a fit that was added to an ensemble. Times are in seconds.
@@ -83,6 +85,8 @@ struct Summary {
   std::uint64_t rows_left_out = 0;  ///< The validation rows that the result could not be scored on.
   std::optional<double> score{};    ///< The job's metric in the last validated round.
   std::vector<CandidateTotals> candidates{};
+  std::optional<double> seconds_per_epoch{};  ///< Of a finished fit that has a TrainingLog.
+  double progress = 0;  ///< JobProgress::fraction. The scheduler sets it, to outlast a restart.
   // These describe the output kModelOutput.
   std::optional<Digest> parameters{};
   Metrics metrics{};

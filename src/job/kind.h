@@ -2,6 +2,7 @@
 // the coordinator's scheduler.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -43,6 +44,12 @@ struct Outcome {
   std::string message;
 };
 
+/// The state of a fit, for display.
+struct FitUpdate {
+  ml::FitProgress progress{};
+  std::optional<TaskKey> task{};  ///< Set while one task runs the whole fit.
+};
+
 /// What a kind asks of its executor, which applies the members in this order.
 struct Effects {
   std::vector<TaskKey> cancelled;  ///< No further events follow for these tasks.
@@ -52,8 +59,8 @@ struct Effects {
   std::optional<TimePoint> timer;  ///< Requests TimerExpired, replacing any earlier request.
   /// Ends the job after its commits, and cancels its other work. No further events follow.
   std::optional<Outcome> outcome;
-  /// For display: the progress of fits that consist of many tasks, by their index.
-  std::map<std::uint32_t, ml::FitProgress> fit_progress{};
+  /// By the index that the fit will have in RoundReport::tasks. Speculative work has none.
+  std::map<std::uint32_t, FitUpdate> fits{};
 };
 
 /// The first event, also when a job resumes. The kind may find that it has already finished.
@@ -67,6 +74,12 @@ struct TaskFinished {
   TaskKey key;
   TaskResult result;
   TaskReport report;
+};
+
+/// A fit, or a round of one, is running. After a retry, it may report less progress than before.
+struct TaskProgressed {
+  TaskKey key;
+  ml::FitProgress progress;
 };
 
 /// A task has yielded. The executor resumes it; the kind may commit the checkpoint.
@@ -92,17 +105,28 @@ struct BatchSizeChanged {
 
 using Event = std::variant<Started,
                            TaskFinished,
+                           TaskProgressed,
                            TaskCheckpointed,
                            TaskDiverged,
                            Committed,
                            TimerExpired,
                            BatchSizeChanged>;
 
-/// Progress that need not be durable yet.
+/// A kind's work so far, which need not be durable yet. A ProgressMeter turns it into the value
+/// that users see.
 struct Progress {
   std::uint32_t round = 0;       ///< The current round, from 1.
   std::uint32_t tasks_done = 0;  ///< In the current round or stage.
+  std::uint32_t tasks = 0;       ///< Of the current step of a workflow.
+  double fraction = 0;           ///< From 0 to 1, including the work of earlier runs.
+  /// Whether `fraction` can be expected to reach 1 at the rate at which it is growing now.
+  bool is_steady = true;
 };
+
+/// Returns `done` / `total`, but at most 1, and 0 if the total is unknown.
+[[nodiscard]] constexpr double fraction_of(std::uint64_t done, std::uint64_t total) {
+  return total == 0 ? 0 : static_cast<double>(std::min(done, total)) / static_cast<double>(total);
+}
 
 /// The resource that jobs of equal priority share in proportion to their weights.
 enum class ShareUnit { kSlotTime, kRows };
@@ -119,6 +143,7 @@ class Kind {
   /// Handles an event and appends to `effects`. Must be quick and must not throw.
   virtual void handle(Event event, TimePoint now, Effects& effects) = 0;
 
+  /// Executors call it after every event, so it must take constant time.
   [[nodiscard]] virtual Progress progress() const = 0;
 
   /// Names an unfinished task for messages, as in "shard 1 of round 3".

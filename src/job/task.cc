@@ -26,7 +26,7 @@ std::string check_result(const Task& task, TaskState state, TaskResult& result) 
       !is_plausible_duration(result.delay_seconds)) {
     return "sent invalid timings";
   }
-  if (!is_valid_curve(result.progress.curve)) {
+  if (!is_valid_curve(result.progress.curve) || !result.progress.log.is_valid()) {
     return "sent an invalid learning curve";
   }
   if (state != TaskState::kYielded) {

@@ -64,7 +64,7 @@ gradmill_sources(gradmill_ml_fits
   SOURCES hyperparameters.cc input_layout.cc member.cc member_settings.cc mlp/mlp_member.cc problem.cc
           standardization.cc ensemble/completed_fits.cc
           ensemble/ensemble_selection.cc ensemble/fit_checkpoint.cc ensemble/fit_record.cc ensemble/fit_start.cc
-          ensemble/curve_metric.cc
+          ensemble/curve_metric.cc ensemble/training_log.cc
           ensemble/fold_metrics.cc ensemble/member.cc ensemble/portfolio.cc ensemble/portfolio_model.cc
           ensemble/resumable_fit.cc mlp/search.cc gradient/gradient_reference.cc network/array_source.cc
           network/checks.cc network/codec.cc network/fit.cc network/packed_network.cc network/solver.cc

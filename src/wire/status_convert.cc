@@ -25,6 +25,16 @@ constexpr EnumTable<gradmill::JobCommand, JobCommand::type, 3> kCommands = {{
 
 JobState::type to_wire(gradmill::JobState state) { return to_wire(state, kJobStates); }
 
+JobProgress progress_from(const JobStatus& status) {
+  return {status.stage,
+          status.progress,
+          status.work_unit,
+          static_cast<std::uint64_t>(status.work_done),
+          static_cast<std::uint64_t>(status.work_total),
+          status.__isset.work_per_second ? std::optional(status.work_per_second) : std::nullopt,
+          status.__isset.seconds_left ? std::optional(status.seconds_left) : std::nullopt};
+}
+
 JobCommand::type to_wire(gradmill::JobCommand command) { return to_wire(command, kCommands); }
 
 gradmill::JobCommand command_from(JobCommand::type command) {

@@ -73,6 +73,14 @@ ml::FitProgress progress_from(const TaskResponse& response) {
   for (const EpochMetrics& point : response.curve) {
     progress.curve.push_back(epoch_from(point));
   }
+  std::uint32_t before = 0;
+  for (const BatchLoss& point : response.training_log.losses) {
+    const auto batch = unsigned_from<std::uint32_t>(point.batch, "the batch");
+    require_input(batch > before, "the batches of the training log are out of order");
+    progress.log.losses.push_back({batch, batch - std::exchange(before, batch), point.loss});
+  }
+  progress.log.epoch_seconds = response.training_log.epoch_seconds;
+  require_input(progress.log.is_valid(), "the training log is out of range");
   return progress;
 }
 
@@ -125,6 +133,16 @@ ml::EpochMetrics epoch_from(const EpochMetrics& point) {
   if (!to.is_finite()) {
     throw invalid_input("the learning curve is not finite");
   }
+  return to;
+}
+
+TrainingLog to_wire(const ml::TrainingLog& log) {
+  TrainingLog to;
+  for (const ml::BatchLoss& point : log.losses) {
+    to.losses.emplace_back().batch = static_cast<std::int32_t>(point.batch);
+    to.losses.back().loss = point.loss;
+  }
+  to.epoch_seconds = log.epoch_seconds;
   return to;
 }
 
@@ -223,6 +241,7 @@ TaskResponse to_wire(const gradmill::TaskResponse& response) {
   for (const ml::EpochMetrics& point : result.progress.curve) {
     to.curve.push_back(to_wire(point));
   }
+  set_training_log(to, result.progress.log);
   to.message = response.message.substr(0, kMessageMax);
   to.too_large = response.too_large;
   return to;

@@ -14,6 +14,15 @@ namespace gradmill::wire {
 /// Throws Error(kInvalidInput) if a value is not finite.
 [[nodiscard]] ml::EpochMetrics epoch_from(const EpochMetrics& point);
 
+[[nodiscard]] TrainingLog to_wire(const ml::TrainingLog& log);
+/// Sets the `training_log` of a message, unless `log` is empty.
+template <class Message>
+void set_training_log(Message& message, const ml::TrainingLog& log) {
+  if (!log.losses.empty() || !log.epoch_seconds.empty()) {
+    message.__set_training_log(to_wire(log));
+  }
+}
+
 /// Inlines the weights and the checkpoint if they have at most kInlineBytesMax bytes in memory. The
 /// caller sets the fence and the wait.
 [[nodiscard]] RunTaskRequest to_wire(const TaskRequest& request);

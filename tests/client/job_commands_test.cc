@@ -29,8 +29,9 @@ wire::JobSummary summary(const std::string& id) {
   job.kind = "training";
   job.state = wire::JobState::RUNNING;
   job.weight = 1;
-  job.round = 3;
-  job.rounds = 10;
+  job.work_done = job.round = 3;
+  job.work_total = job.rounds = 10;
+  job.work_unit = "rounds";
   job.shards = 11;
   job.__set_validation_error(0.25);
   job.exact = true;
@@ -96,6 +97,7 @@ TEST_F(JobCommandsTest, ListShowsTheQueryRateAndTheTimeLeft) {
 
 TEST_F(JobCommandsTest, ListShowsProgressWithinASingleFit) {
   link_.summaries[0].kind = "cnn";
+  link_.summaries[0].work_unit = "";
   link_.summaries[0].progress = 0.375;
   EXPECT_EQ(run({"job", "list"}), 0);
   EXPECT_NE(out_.str().find(" 37 %"), std::string::npos) << out_.str();

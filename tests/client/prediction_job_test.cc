@@ -325,6 +325,8 @@ TEST_F(PredictionJobTest, ListShowAndFollowReportRowCounts) {
   summary.state = wire::JobState::PENDING;
   summary.weight = 1;
   summary.exact = true;
+  summary.work_unit = "rows";
+  summary.work_done = summary.work_total = 3;
   summary.__set_prediction(link_.details.status.prediction);
   link_.summaries = {summary};
   EXPECT_EQ(run({"job", "list"}), 0);

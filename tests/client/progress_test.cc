@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <fstream>
 #include <limits>
 #include <sstream>
 #include <string>
@@ -71,6 +72,9 @@ std::string ensemble_output(unsigned columns) {
   for (int epoch = 1; epoch <= 12; ++epoch) {
     now += std::chrono::seconds(1);
     job.status.progress = fit.fraction = 0.02 * epoch;
+    if (epoch > 3) {
+      job.status.__set_seconds_left(50 - epoch);
+    }
     wire::EpochMetrics& point = fit.curve.emplace_back();
     point.epoch = epoch;
     point.training_loss = 0.5;
@@ -80,7 +84,7 @@ std::string ensemble_output(unsigned columns) {
   return err.str();
 }
 
-TEST(Progress, BarShowsTimeLeftBeforeTheFirstMemberFinishes) {
+TEST(Progress, BarShowsTheJobsFractionAndEstimate) {
   const std::string text = ensemble_output(80);
   EXPECT_NE(text.find("[###.............] 24.0 %, 38 s left, epoch 12, loss 0.5, auc 0.8750"),
             std::string::npos)
@@ -89,26 +93,22 @@ TEST(Progress, BarShowsTimeLeftBeforeTheFirstMemberFinishes) {
 
 TEST(Progress, NarrowBarOmitsWholeFields) {
   EXPECT_NE(ensemble_output(75).find("38 s left, epoch 12, auc 0.8750"), std::string::npos);
-  EXPECT_EQ(ensemble_output(64).find("auc"), std::string::npos);
+  const std::string narrow = ensemble_output(64);
+  EXPECT_EQ(narrow.find("auc", narrow.rfind("training")), std::string::npos);
 }
 
 TEST(Progress, LogsALongFitAfterOneSecondAndThenSparsely) {
   EXPECT_EQ(ensemble_output(0),
-            "progress 2 %, 49 s left, epoch 1, loss 0.5, auc 0.8750\n"
+            "progress 2 %, epoch 1, loss 0.5, auc 0.8750\n"
             "progress 22 %, 39 s left, epoch 11, loss 0.5, auc 0.8750\n");
 }
 
-TEST(Progress, BarNeverMovesBackwardsAndLeavesNoLine) {
+TEST(Progress, BarLeavesNoLine) {
   std::ostringstream err;
   Progress progress(err, 80);
   FollowedJob job = job_with(wire::JobState::RUNNING);
   job.status.kind = "ensemble";
-  for (const double fraction : {0.5, 0.25}) {
-    job.status.progress = fraction;
-    err.str("");
-    progress.show(job);
-    EXPECT_NE(err.str().find("] 50.0 %"), std::string::npos) << err.str();
-  }
+  progress.show(job);
   job.status.state = wire::JobState::SUCCEEDED;
   progress.show(job);
   progress.finish();
@@ -139,11 +139,12 @@ TEST(Progress, PrintsEachEpochOfAnImageNetworkOnce) {
     curve.push_back(wire::to_wire(ml::EpochMetrics{2, 1, 0.25, 1.5, 0.125}));
     job.status.fits.clear();
     job.rounds.emplace_back().tasks.emplace_back().curve = curve;
+    job.rounds[0].tasks[0].training_log.epoch_seconds = {3, 2.5};
     progress.show(job);
     const std::string text = err.str();
     EXPECT_EQ(std::ranges::count(text, '\n'), 2) << text;
     EXPECT_NE(text.find("epoch 2: training loss 1.0000, accuracy 0.8750; "
-                        "validation loss 1.5000, accuracy 0.7500\n"),
+                        "validation loss 1.5000, accuracy 0.7500; 2.5 s\n"),
               std::string::npos);
     EXPECT_EQ(text.find("] 62.5 %") != std::string::npos, columns > 0);
   }
@@ -155,9 +156,11 @@ TEST(Progress, LogsEveryTenPercentOfPredictionJob) {
   FollowedJob job;
   job.status.state = wire::JobState::RUNNING;
   job.status.__isset.prediction = true;
-  job.status.prediction.rows = 1000;
+  job.status.work_unit = "rows";
+  job.status.work_total = 1000;
+  job.status.__set_work_per_second(50);
   for (const std::int64_t done : {0, 50, 100, 150, 1000}) {
-    job.status.prediction.rows_done = done;
+    job.status.work_done = done;
     progress.show(job);
   }
   std::istringstream lines(err.str());
@@ -176,8 +179,8 @@ TEST(Progress, PredictionProgressBarShowsAccuracy) {
   FollowedJob job;
   job.status.state = wire::JobState::RUNNING;
   job.status.__isset.prediction = true;
-  job.status.prediction.rows = 10;
-  job.status.prediction.rows_done = 4;
+  job.status.work_total = 10;
+  job.status.work_done = 4;
   job.status.prediction.__set_accuracy(0.75);
   progress.show(job);
   progress.finish();
@@ -239,6 +242,13 @@ TEST(Progress, ShowsThatAJobRecovers) {
   EXPECT_EQ(terminal.str().find("\rjob j: recovering"), 0U);
 }
 
+TEST(Progress, AFailingStreamDoesNotThrow) {
+  std::ofstream closed;
+  closed.exceptions(std::ios::badbit);
+  Progress(closed, 80).show(job_with(wire::JobState::RUNNING));
+  EXPECT_TRUE(closed.bad());
+}
+
 TEST(Progress, ToleratesOutOfRangeCounts) {
   constexpr std::int32_t kLeast = std::numeric_limits<std::int32_t>::min();
   constexpr std::int64_t kMost = std::numeric_limits<std::int64_t>::max();
@@ -247,14 +257,16 @@ TEST(Progress, ToleratesOutOfRangeCounts) {
   training.status.shards_done = std::numeric_limits<std::int32_t>::max();
   FollowedJob prediction = training;
   prediction.status.__isset.prediction = true;
-  prediction.status.prediction.rows = -1;
+  prediction.status.work_total = -1;
   for (const std::int64_t done : {-kMost, kMost}) {
-    prediction.status.prediction.rows_done = done;
+    prediction.status.work_done = done;
+    training.status.progress = prediction.status.progress = static_cast<double>(done);
     for (const unsigned columns : {0U, 80U}) {
       std::ostringstream err;
       Progress progress(err, columns);
-      EXPECT_NO_THROW(progress.show(training));
-      EXPECT_NO_THROW(progress.show(prediction));
+      progress.show(training);
+      progress.show(prediction);
+      EXPECT_EQ(err.str().find("\rrow ") != std::string::npos, columns > 0);
     }
   }
 }

@@ -1,10 +1,12 @@
 // The logic around the deep learning library. The suite `finetune` tests it with PyTorch.
 #include <cmath>
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <nlohmann/json.hpp>
 
 #include "base/binary_codec.h"
+#include "base/checksum.h"
 #include "ml/parameter_bytes.h"
 #include "ml/rounds/fit_in_rounds.h"
 #include "ml/vision/cnn_learner.h"
@@ -106,8 +108,8 @@ class Cnn : public testing::Test {
                                  rounds->attachments(state.blobs, n),
                                  control);
       }
-      state =
-          rounds->merge(state.blobs, std::vector<std::string_view>(answers.begin(), answers.end()));
+      state = rounds->merge(
+          state.blobs, std::vector<std::string_view>(answers.begin(), answers.end()), 1);
     }
     return {"", *state.result, state.progress};
   }
@@ -138,8 +140,65 @@ TEST_F(Cnn, YieldingAfterEveryStepChangesNothing) {
   EXPECT_GT(yields, 30);
   EXPECT_EQ(resumed.training.delta, whole.training.delta);
   EXPECT_EQ(resumed.progress.curve, whole.progress.curve);
+  EXPECT_EQ(resumed.progress.log.losses, whole.progress.log.losses);
   EXPECT_EQ(whole.training.epochs, 3U);
   EXPECT_FALSE(backbone(whole).is_frozen);
+}
+
+TEST_F(Cnn, LogsEveryBatchAndTheTimeOfEveryEpoch) {
+  std::size_t losses_in_first_epoch = 0;
+  control.on_progress = [&](const FitProgress& progress) {
+    if (progress.curve.empty()) {
+      losses_in_first_epoch = progress.log.losses.size();
+    }
+  };
+  const FitProgress whole = fit(images()).progress;
+  EXPECT_EQ(std::exchange(losses_in_first_epoch, 0), 10U);
+  const FitProgress rounds = fit_in_rounds({images(), images()}).progress;
+  EXPECT_EQ(losses_in_first_epoch, 10U);
+  for (const FitProgress& progress : {whole, rounds}) {
+    ASSERT_EQ(progress.log.losses.size(), 30U);
+    EXPECT_EQ(progress.log.losses.back().batch, 30U);
+    double sum = 0;
+    for (const BatchLoss& point : std::span(progress.log.losses).last(10)) {
+      sum += point.loss;
+    }
+    EXPECT_NEAR(sum / 10, progress.curve.back().training_loss, 1e-9);
+    EXPECT_THAT(progress.log.epoch_seconds,
+                testing::AllOf(testing::SizeIs(3), testing::Each(testing::Gt(0))));
+  }
+  // Each round takes a second, and an extra round validates the last epoch.
+  EXPECT_THAT(rounds.log.epoch_seconds, testing::ElementsAre(1, 1, 2));
+}
+
+TEST_F(Cnn, ResumesFromACheckpointOfVersion03) {
+  const FitResult whole = fit(images());
+  std::stop_source yield;
+  control.yield = yield.get_token();
+  control.on_progress = [&](const FitProgress& progress) {
+    if (progress.fraction > 0.5) {
+      yield.request_stop();
+    }
+  };
+  FitResult half = fit(images());
+  half.checkpoint.resize(half.checkpoint.size() - encode_binary(half.progress.log).size() -
+                         sizeof(std::uint64_t));
+  half.checkpoint += encode_binary(checksum(half.checkpoint));
+  control.yield = {};
+  const FitResult resumed = fit(images(), half.checkpoint);
+  EXPECT_EQ(resumed.training.delta, whole.training.delta);
+  EXPECT_EQ(resumed.progress.log.losses.back(), whole.progress.log.losses.back());
+}
+
+TEST(TrainingLog, StaysBoundedAndCoversAllBatches) {
+  TrainingLog log;
+  for (std::uint32_t batch = 1; batch <= 10'000; ++batch) {
+    log.add_loss(batch, batch);
+  }
+  ASSERT_EQ(log.losses.size(), 157U);
+  EXPECT_EQ(log.losses.front(), (BatchLoss{64, 64, 32.5}));
+  EXPECT_EQ(log.losses.back().batch, 10'000U);
+  EXPECT_NEAR(log.losses.back().loss, 9992.5, 1e-6);
 }
 
 TEST_F(Cnn, KeepsTheFrozenModelIfItIsBetter) {

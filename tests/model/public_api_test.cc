@@ -137,6 +137,15 @@ TEST_F(PublicApi, StopsBeforeItHasEncodedTheTable) {
       throws_error("interrupted"));
 }
 
+TEST_F(PublicApi, AFailingProgressCallbackDoesNotEndTheTraining) {
+  int calls = 0;
+  options_.on_progress = [&](const TrainProgress& /*progress*/) {
+    throw std::out_of_range(std::to_string(++calls));
+  };
+  EXPECT_FALSE(train(data_, options_).interrupted);
+  EXPECT_EQ(calls, 1);
+}
+
 TEST_F(PublicApi, RejectsInvalidOptions) {
   const std::vector<std::pair<std::string, TrainOptions>> cases = {
       {"nonesuch", {.values = {{"label", "nonesuch"}}}},

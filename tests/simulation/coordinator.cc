@@ -108,6 +108,7 @@ void Coordinator::handle(const Input& input) {
   }
   if (cluster_.options.checks_views && scheduler_.epoch() == cluster_.store.epoch) {
     Monitor::check_views(scheduler_, cluster_.store, cluster_.options.scheduler.running_jobs_max);
+    Monitor::check_progress(scheduler_, shown_fractions_);
   }
   if (std::exchange(wakeup_, wakeup) != wakeup && wakeup) {
     require(*wakeup > world_.now(), "no_busy_loop", "the wakeup is not in the future");
@@ -174,8 +175,9 @@ void Coordinator::report(NodeId id,
     return;
   }
   if (!outcome) {
-    return handle(
-        [&](Scheduler& s, TimePoint now) { return s.attempt_running(id, task, {}, now); });
+    return handle([&](Scheduler& s, TimePoint now) {
+      return s.attempt_running(id, task, {link.node->fraction_done(task)}, now);
+    });
   }
   link.calls.erase(task);
   world_.trace("{} {} on {}", name_of(outcome->status), describe(task), link.node->hello().name);

@@ -72,6 +72,7 @@ class Coordinator {
   Cluster& cluster_;
   World& world_;
   coordinator::Scheduler scheduler_;
+  std::map<coordinator::JobNumber, double> shown_fractions_;
   bool alive_ = true;
   TimePoint frozen_until_{};
   std::optional<TimePoint> wakeup_;

@@ -38,7 +38,8 @@ class SimulatedRounds final : public ml::FitInRounds {
   }
 
   ml::RoundState merge(std::span<const Blob> state,
-                       std::span<const std::string_view> answers) const override {
+                       std::span<const std::string_view> answers,
+                       double /*seconds*/) const override {
     ml::FitRequest message = ml::decode_fit_request(*state.front().bytes);
     ml::RoundState next = {std::vector<Blob>(1)};
     for (const std::string_view answer : answers) {

@@ -97,6 +97,24 @@ bool Monitor::is_justified(const coordinator::StateChanged& failure) {
          (reason == "poison_shard" && crashes_ >= kRetryBudget);
 }
 
+void Monitor::check_progress(const coordinator::Scheduler& scheduler,
+                             std::map<coordinator::JobNumber, double>& shown) {
+  for (const coordinator::Job* job : scheduler.jobs()) {
+    const JobProgress progress = job->progress();
+    require(progress.fraction <= 1 && progress.done <= progress.total &&
+                (progress.fraction == 1) == (job->state == JobState::kSucceeded),
+            "progress_bounded",
+            job->id);
+    require(std::exchange(shown[job->number], progress.fraction) <= progress.fraction,
+            "progress_monotonic",
+            job->id);
+    require(!progress.seconds_left || (job->state == JobState::kRunning && !job->changing_state &&
+                                       progress.fraction > 0 && *progress.seconds_left > 0),
+            "estimate_needs_evidence",
+            job->id);
+  }
+}
+
 void Monitor::check_views(const coordinator::Scheduler& scheduler,
                           const Store& store,
                           std::size_t running_jobs_max) {

@@ -33,6 +33,9 @@ class Monitor {
   static void check_views(const coordinator::Scheduler& scheduler,
                           const Store& store,
                           std::size_t running_jobs_max);
+  /// Checks the progress of all jobs against the fractions that this leader has `shown` so far.
+  static void check_progress(const coordinator::Scheduler& scheduler,
+                             std::map<coordinator::JobNumber, double>& shown);
 
  private:
   [[nodiscard]] bool is_justified(const coordinator::StateChanged& failure);

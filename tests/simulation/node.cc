@@ -118,6 +118,16 @@ void Node::run(std::uint64_t epoch,
   report_progress(request.id, request.input.is_resumable() ? 200ms : 1s);
 }
 
+double Node::fraction_done(const TaskId& task) const {
+  if (!running_.contains(task) || !running_.at(task).input.is_resumable()) {
+    return 0;
+  }
+  const Attempt& attempt = running_.at(task);
+  const Duration done =
+      attempt.resumed_from + (world_.now() - attempt.started_at) / attempt.slowdown;
+  return std::min(1.0, to_seconds(done) / to_seconds(attempt.job->task_time));
+}
+
 void Node::report_progress(const TaskId& task, Duration interval) {
   world_.after(interval, [this, task, interval] {
     if (running_.contains(task)) {

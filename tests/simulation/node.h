@@ -41,6 +41,9 @@ class Node {
   /// Returns the slot time that a job has used so far, including wasted work.
   [[nodiscard]] Duration slot_time(const std::string& job) const;
 
+  /// Returns the completed fraction of a running fit, or 0 for any other attempt.
+  [[nodiscard]] double fraction_done(const TaskId& task) const;
+
   /// Call before the first coordinator starts.
   void set_runtime(std::string runtime) { hello_.runtime = std::move(runtime); }
 

@@ -28,8 +28,8 @@ std::string sequential_fit(const Workload& job, const ml::FitSpec& spec) {
                                     *state.blobs.front().bytes,
                                     rounds->attachments(state.blobs, shard));
     }
-    state =
-        rounds->merge(state.blobs, std::vector<std::string_view>(answers.begin(), answers.end()));
+    state = rounds->merge(
+        state.blobs, std::vector<std::string_view>(answers.begin(), answers.end()), 0);
   }
   return state.result->delta;
 }

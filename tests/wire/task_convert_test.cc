@@ -54,6 +54,13 @@ TEST(TaskConvert, CarriesOnlyValidProgress) {
   progress.curve[0].training_loss = std::numeric_limits<double>::infinity();
   EXPECT_THROW(round_trip(progress), Error);
   EXPECT_THROW(round_trip({.fraction = 2}), Error);
+
+  const ml::TrainingLog log = {{{2, 2, 0.9}, {3, 1, 0.8}}, {1.5}};
+  EXPECT_EQ(round_trip({.log = log}).log.losses, log.losses);
+  EXPECT_EQ(round_trip({.log = log}).log.epoch_seconds, log.epoch_seconds);
+  EXPECT_THROW(round_trip({.log = {{{2, 2, HUGE_VAL}}, {1}}}), Error);
+  EXPECT_THROW(round_trip({.log = {{{2, 2, 1}, {1, 1, 1}}, {1}}}), Error);
+  EXPECT_THROW(round_trip({.log = {{}, {-1}}}), Error);
 }
 
 TEST(TaskConvert, CarriesOnlyValidUsage) {

@@ -18,6 +18,7 @@ import pytest
 from harness import Deployment
 from PIL import Image
 from servers import wait_until
+from servers.process import http_request
 
 from gradmill import Client, ImageClassifier
 from gradmill._backbone import model_file
@@ -123,7 +124,9 @@ def test_a_fit_survives_preemption_and_a_lost_node(cluster, tuned):
     cluster.wait_for_nodes()
     moved = cluster.client("job", "follow", "moved")
     assert moved["parameters_sha256"] == tuned["parameters_sha256"]
-    assert moved["epochs"] == tuned["epochs"]
+    for resumed, whole in zip(moved["epochs"], tuned["epochs"], strict=True):
+        assert resumed["seconds"] > 0
+        assert resumed | {"seconds": whole["seconds"]} == whole
 
 
 def test_a_failed_job_resumes_from_its_checkpoint(cluster, tuned):
@@ -159,6 +162,31 @@ def test_rounds_use_all_nodes_and_survive_a_restart(cluster):
     shared = cluster.client("job", "follow", "shared")
     assert shared["parameters_sha256"] == alone["parameters_sha256"]
     assert sum(node["tasks"] > 0 for node in shared["nodes"]) == 2
+
+
+@pytest.mark.parametrize("strategy", [[], ["--strategy", "rounds", "--shards", 2]])
+def test_the_loss_is_reported_by_batch_and_the_time_by_epoch(cluster, strategy):
+    job, options = f"logged-{len(strategy)}", ["--batch-size", 4, *strategy]
+    submit(cluster, job, "images", "--architecture", "cnn", "--epochs", 2, *options)
+
+    def status():
+        path = f"/api/v1/jobs/{job}?with_tasks=true"
+        return json.loads(http_request(cluster.coordinators[0].http_port, path)[1])
+
+    def first_losses():
+        return next((fit for fit in status()["fits"] if fit["training_log"]), None)
+
+    fit = wait_until(first_losses, "the first batches", seconds=200)
+    assert fit["training_log"]["losses"][0]["loss"] > 0
+    assert fit["fraction"] < 1 / 2
+
+    report = cluster.client("job", "follow", job)
+    times = [epoch["seconds"] for epoch in report["epochs"]]
+    assert report["seconds_per_epoch"] == pytest.approx(np.mean(times))
+    assert 0 < sum(times) < report["seconds"]
+    log = status()["finished"][0]["tasks"][0]["training_log"]
+    assert log["epoch_seconds"] == times
+    assert 100 < len(log["losses"]) <= 256
 
 
 def test_fine_tuning_beats_its_frozen_head_and_exports(cluster, tuned):

@@ -11,24 +11,24 @@
 #include "wire/diagnostic_convert.h"
 #include "wire/leaderboard_convert.h"
 #include "wire/node_slots.h"
+#include "wire/status_convert.h"
 #include "wire/task_convert.h"
 
 namespace gradmill {
 namespace {
 
-TrainProgress to_train_progress(const wire::JobStatus& status, double fraction) {
-  TrainProgress progress = {
-      .fraction = fraction,
-      .fits = status.kind != "training" ? static_cast<std::uint32_t>(status.rounds) : 1};
-  for (const wire::FitStatus& fit : status.fits) {
-    if (!fit.curve.empty()) {
-      progress.fit = static_cast<std::uint32_t>(fit.fit - 1);
-      progress.epoch = static_cast<std::uint32_t>(fit.curve.back().epoch);
-      progress.training_loss = fit.curve.back().training_loss;
-      progress.validation_error = fit.curve.back().validation_error;
+client::StatusCallback status_reporter(const engine::ProgressCallback& on_progress) {
+  return [show = engine::without_exceptions(on_progress)](const wire::JobStatus& status) {
+    TrainProgress progress = {wire::progress_from(status)};
+    progress.fits = status.kind != "training" ? static_cast<std::uint32_t>(status.rounds) : 1;
+    for (const wire::FitStatus& fit : status.fits) {
+      if (!fit.curve.empty()) {
+        engine::set_latest_epoch(
+            progress, static_cast<std::uint32_t>(fit.fit - 1), wire::epoch_from(fit.curve.back()));
+      }
     }
-  }
-  return progress;
+    show(progress);
+  };
 }
 
 TrainResult train_through_coordinator(const ClientOptions& cluster,
@@ -48,14 +48,8 @@ TrainResult train_through_coordinator(const ClientOptions& cluster,
             parsed,
             client::cluster_resolvers(link, {.stop = stop}, cluster.nodes));
       });
-  double fraction = 0;
   const client::RemoteResult remote =
-      client::run_remote_job(cluster, stop, job, [&](const wire::JobStatus& status) {
-        if (options.on_progress) {
-          fraction = status.stage == "fitting" ? std::max(fraction, status.progress) : 0;
-          options.on_progress(to_train_progress(status, fraction));
-        }
-      });
+      client::run_remote_job(cluster, stop, job, status_reporter(options.on_progress));
   TrainResult trained =
       engine::make_train_result(engine::ApiAccess::make_model(remote.output.bytes, "the model"),
                                 remote.schema,
@@ -83,16 +77,12 @@ TrainResult Client::train_images(std::span<const InputItem> images,
 }
 
 std::string Client::fit_network(NetworkTask task,
-                                const std::function<void(double)>& on_progress) const {
+                                const engine::ProgressCallback& on_progress) const {
   const Blob data = make_blob(std::move(task.data));
   const Blob fit = make_blob(std::move(task.fit));
   const JobSpecification specification = {NetworkPlan{fit.ref}, {data.ref}};
   const client::RemoteResult remote = client::run_remote_job(
-      options_, stop_, {specification, {data, fit}}, [&](const wire::JobStatus& status) {
-        if (on_progress) {
-          on_progress(status.progress);
-        }
-      });
+      options_, stop_, {specification, {data, fit}}, status_reporter(on_progress));
   return std::string(*remote.output.bytes);
 }
 

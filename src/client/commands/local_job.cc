@@ -7,6 +7,7 @@
 #include "client/report/progress.h"
 #include "wire/diagnostic_convert.h"
 #include "wire/leaderboard_convert.h"
+#include "wire/status_convert.h"
 #include "wire/task_convert.h"
 #include "wire/wire_convert.h"
 
@@ -18,10 +19,12 @@ constexpr std::chrono::milliseconds kRedrawInterval{100};
 
 void record_summary(wire::JobStatus& status, const job::Summary& summary) {
   status.kind = summary.kind;
-  status.stage = summary.rounds > 0 ? "fitting" : summary.items > 0 ? "embedding" : "reading";
   status.items = static_cast<std::int64_t>(summary.items);
   status.items_done = static_cast<std::int64_t>(summary.items_done);
   status.rounds = static_cast<std::int32_t>(summary.rounds);
+  if (summary.seconds_per_epoch) {
+    status.__set_seconds_per_epoch(*summary.seconds_per_epoch);
+  }
   if (summary.best_round > 0) {
     status.__set_best_round(static_cast<std::int32_t>(summary.best_round));
   }
@@ -36,6 +39,7 @@ void record_round(FollowedJob& job, const job::RoundReport& round) {
   for (const ml::EpochMetrics& point : task.curve) {
     report.tasks.back().curve.push_back(wire::to_wire(point));
   }
+  wire::set_training_log(report.tasks.back(), task.log);
   if (round.validation_error) {
     report.__set_validation_error(*round.validation_error);
   }
@@ -57,18 +61,10 @@ void record_fit(std::vector<wire::FitStatus>& fits,
     fit->fit = number;
   }
   fit->fraction = progress.fraction;
+  wire::set_training_log(*fit, progress.log);
   while (fit->curve.size() < progress.curve.size()) {
     fit->curve.push_back(wire::to_wire(progress.curve[fit->curve.size()]));
   }
-}
-
-/// Returns the completed fraction of an ensemble's fits.
-double ensemble_progress(const wire::JobStatus& status) {
-  double done = status.round;
-  for (const wire::FitStatus& fit : status.fits) {
-    done += fit.fraction;
-  }
-  return done / status.rounds;
 }
 
 void record_result(wire::JobStatus& status, const job::AssembledModel& result) {
@@ -94,9 +90,6 @@ formats::ModelFile run_local_job(engine::TrainingJob job,
   Progress progress(console.err, console.columns);
   TimePoint next_redraw;
   const auto show = [&] {
-    if (followed.is_ensemble()) {
-      followed.status.progress = ensemble_progress(followed.status);
-    }
     progress.show(followed);
     next_redraw = TimePoint::clock::now() + kRedrawInterval;
   };
@@ -111,10 +104,13 @@ formats::ModelFile run_local_job(engine::TrainingJob job,
     if (commit.report) {
       record_round(followed, *commit.report);
     }
-    show();
+    next_redraw = {};
   };
   options.on_fit_progress = [&](std::uint32_t index, const ml::FitProgress& fit) {
     record_fit(followed.status.fits, index, fit);
+  };
+  options.on_progress = [&](const JobProgress& latest) {
+    wire::set_progress(followed.status, latest);
     if (TimePoint::clock::now() >= next_redraw) {
       show();
     }
@@ -126,7 +122,6 @@ formats::ModelFile run_local_job(engine::TrainingJob job,
     followed.status.__set_seconds(to_seconds(TimePoint::clock::now() - start));
     show();
     progress.finish();
-    followed.status.progress = 1;
     return std::move(result.file);
   } catch (const Error&) {
     progress.finish();  // Start the error message on a new line.

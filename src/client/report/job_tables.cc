@@ -47,16 +47,9 @@ std::string score_cell(const wire::JobSummary& job) {
                               : job.metric);
 }
 
-/// The number of fits is only a bound, and one fit may be the whole job, so fits are not counted.
 std::string done_cell(const wire::JobSummary& job) {
-  if (job.__isset.prediction) {
-    return done_of(job.prediction.rows_done, job.prediction.rows);
-  }
-  if (job.stage == "embedding") {
-    return done_of(job.items_done, job.items);
-  }
-  return job.kind == "training" ? done_of(job.round, job.rounds)
-                                : fmt::format("{:.0f} %", std::floor(100 * job.progress));
+  return job.work_unit.empty() ? percent_done_text(job.progress)
+                               : done_of(job.work_done, job.work_total);
 }
 
 /// Returns whether the job trains a backbone, in which case its member is only the last layer.
@@ -151,6 +144,8 @@ Properties properties_of(const wire::JobStatus& job) {
   add("submitted", time_or_empty(job.submitted));
   add("created by", job.created_by);
   add("ended", time_or_empty(job.ended));
+  add("progress",
+      has_ended(job.state) ? "" : percent_done_text(job.progress) + time_left_text(job));
   if (job.__isset.prediction) {
     const wire::PredictionStatus& rows = job.prediction;
     add("rows", done_of(rows.rows_done, rows.rows));
@@ -163,14 +158,14 @@ Properties properties_of(const wire::JobStatus& job) {
     add("stage", job.state == wire::JobState::SUCCEEDED ? "" : job.stage);
     add("embeddings", job.items == 0 ? "" : done_of(job.items_done, job.items));
     add(followed.step(), done_of(job.round, job.rounds));
-    if (!has_ended(job.state)) {
-      add("shards", followed.is_ensemble() ? "" : done_of(job.shards_done, job.shards));
-      add("progress", followed.is_ensemble() ? fmt::format("{:.0f} %", 100 * job.progress) : "");
+    if (!has_ended(job.state) && job.work_unit == "rounds") {
+      add("shards", done_of(job.shards_done, job.shards));
     }
     for (const wire::FitStatus& fit : job.fits) {
       all.emplace_back(fmt::format("{} {}", followed.step(), fit.fit),
                        fit_text(fit, job.metric_name));
     }
+    add("time per epoch", job.__isset.seconds_per_epoch ? elapsed_text(job.seconds_per_epoch) : "");
     add("best round", job.__isset.best_round ? std::to_string(job.best_round) : "");
     add("exact", yes_or_no(job.exact));
     if (job.__isset.parameters_sha256) {

@@ -34,7 +34,7 @@ ordered_json job_to_json(ordered_json job) {
                                              "exact",
                                              "parameters_sha256",
                                              "parameters_bytes",
-                                             "stage",
+                                             "seconds_per_epoch",
                                              "items",
                                              "items_done",
                                              "registered",

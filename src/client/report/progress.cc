@@ -23,20 +23,54 @@ constexpr std::chrono::seconds kFirstEpochLine{1};
 constexpr std::chrono::seconds kLogIntervalMin{10};
 constexpr std::chrono::seconds kLogIntervalMax{120};
 
-double share_of(std::int64_t done, std::int64_t all) {
-  return std::clamp(
-      static_cast<double>(done) / static_cast<double>(std::max<std::int64_t>(1, all)), 0.0, 1.0);
-}
+/// A coordinator is not trusted to keep a fraction in range.
+double displayable(double fraction) { return fraction > 0 ? std::min(fraction, 1.0) : 0; }
 
-double share_of(const wire::PredictionStatus& rows) { return share_of(rows.rows_done, rows.rows); }
-
-std::string bar_of(double share) {
+std::string bar_of(const wire::JobStatus& status) {
   constexpr unsigned kBar = 16;
-  const auto full = static_cast<std::size_t>(share * kBar);
+  const auto full = static_cast<std::size_t>(displayable(status.progress) * kBar);
   return '[' + std::string(full, '#') + std::string(kBar - full, '.') + ']';
 }
 
-/// Describes a pending, paused, recovering or embedding job. Otherwise returns an empty string.
+std::string counts_text(const wire::JobStatus& status) {
+  return status.work_unit.empty()
+             ? ""
+             : fmt::format(", {}/{} {}", status.work_done, status.work_total, status.work_unit);
+}
+
+std::string rate_text(const wire::JobStatus& status) {
+  return status.__isset.work_per_second
+             ? fmt::format(", {:.0f} {}/s", status.work_per_second, status.work_unit)
+             : "";
+}
+
+/// Returns how many tenths of its counted work a stage has done. A log has a line for each.
+double tenths_done(const wire::JobStatus& status) {
+  return std::floor(10 * displayable(static_cast<double>(status.work_done) /
+                                     std::max(1.0, static_cast<double>(status.work_total))));
+}
+
+std::string row_line(const wire::JobStatus& status) {
+  const wire::PredictionStatus& rows = status.prediction;
+  return fmt::format("row {}/{} {}{}{}{}",
+                     status.work_done,
+                     status.work_total,
+                     bar_of(status),
+                     rate_text(status),
+                     rows.__isset.accuracy ? fmt::format(", accuracy {:.4f}", rows.accuracy) : "",
+                     time_left_text(status));
+}
+
+std::string preparation_line(const wire::JobStatus& status) {
+  return status.stage == "embedding" ? fmt::format("embedding {} {}{}{}",
+                                                   bar_of(status),
+                                                   percent_done_text(status.progress, 1),
+                                                   counts_text(status),
+                                                   time_left_text(status))
+                                     : status.stage + " the data" + counts_text(status);
+}
+
+/// Describes a pending, paused or recovering job. Otherwise returns an empty string.
 std::string state_text(const wire::JobStatus& status) {
   const std::string job = "job " + status.job_id + ": ";
   switch (status.state) {
@@ -47,26 +81,8 @@ std::string state_text(const wire::JobStatus& status) {
     case wire::JobState::RECOVERING:
       return job + "recovering after a coordinator restart";
     default:
-      return status.stage == "embedding"
-                 ? fmt::format("computing {} embeddings: {:.0f} %",
-                               status.items,
-                               10 * std::floor(10 * share_of(status.items_done, status.items)))
-                 : "";
+      return "";
   }
-}
-
-/// Returns the completed fraction of a job, from 0 to 1.
-double fraction_done(const FollowedJob& job) {
-  const wire::JobStatus& status = job.status;
-  if (status.__isset.prediction) {
-    return share_of(status.prediction);
-  }
-  if (job.is_ensemble()) {
-    return status.progress > 0 ? std::min(status.progress, 1.0) : 0;
-  }
-  const auto finished = static_cast<double>(job.rounds.size());
-  const double in_round = status.round > finished ? share_of(status.shards_done, status.shards) : 0;
-  return std::min(1.0, (finished + in_round) / std::max(1, status.rounds));
 }
 
 /// Returns the first unfinished fit that has made progress, or null.
@@ -130,17 +146,27 @@ std::string epoch_scores_text(const wire::EpochMetrics& point, const std::string
                      score_suffix(point, point.__isset.score ? metric : "error"));
 }
 
+std::string percent_done_text(double fraction, int decimals) {
+  const double scale = std::pow(10, decimals);
+  return fmt::format(
+      "{:.{}f} %", std::floor(100 * scale * displayable(fraction) + 1e-6) / scale, decimals);
+}
+
+std::string time_left_text(const wire::JobStatus& status) {
+  return status.__isset.seconds_left
+             ? fmt::format(", {} left", time_text(std::max(1.0, status.seconds_left)))
+             : "";
+}
+
 Progress::Progress(std::ostream& to, unsigned columns, TimeSource now)
     : to_(to), columns_(columns), now_(std::move(now)) {}
 
-void Progress::show(const FollowedJob& job) {
-  done_ = is_preparing(job.status) ? 0 : std::max(done_, fraction_done(job));
+void Progress::show(const FollowedJob& job) noexcept try {
   if (job.status.state != wire::JobState::RUNNING || is_preparing(job.status)) {
-    started_.reset();  // Estimate the remaining time only from the current run.
-  } else if (!started_ && (!job.is_single_fit() || done_ > 0)) {  // Its start-up is no guide.
+    started_.reset();
+  } else if (!started_) {
     started_ = now_();
     next_epoch_line_ = *started_ + kFirstEpochLine;
-    fraction_at_start_ = done_;
   }
   print_epochs(job);
   print_wait(job.status);
@@ -149,6 +175,7 @@ void Progress::show(const FollowedJob& job) {
     return;
   }
   log_lines(job);
+} catch (const std::exception&) {  // The next status is shown again.
 }
 
 void Progress::print_wait(const wire::JobStatus& status) {
@@ -167,32 +194,27 @@ void Progress::print_epochs(const FollowedJob& job) {
       if (std::exchange(drawn_, false)) {
         to_ << program::RedrawnLine{""};
       }
-      to_ << fmt::format(
-                 "epoch {}: {}\n", point.epoch, epoch_scores_text(point, job.status.metric_name))
+      const std::optional<double> seconds = epoch_seconds(job, point);
+      to_ << fmt::format("epoch {}: {}{}\n",
+                         point.epoch,
+                         epoch_scores_text(point, job.status.metric_name),
+                         seconds ? "; " + elapsed_text(*seconds) : "")
           << std::flush;
       last_epoch_shown_ = point.epoch;
     }
   }
 }
 
-double Progress::seconds_running() const { return started_ ? to_seconds(now_() - *started_) : 0; }
-
-std::string Progress::time_left_text() const {
-  if (!started_ || done_ <= fraction_at_start_ || done_ >= 1) {
-    return "";
-  }
-  const double seconds = seconds_running() * (1 - done_) / (done_ - fraction_at_start_);
-  return fmt::format(", {} left", time_text(std::max(1.0, seconds)));
-}
-
 std::string Progress::new_epochs(const FollowedJob& job) {
-  if (!job.is_ensemble() || done_ == 0 || !started_ || now_() < next_epoch_line_) {
+  if (!job.is_ensemble() || job.status.progress == 0 || !started_ || now_() < next_epoch_line_) {
     return "";
   }
   next_epoch_line_ = now_() + std::clamp<TimePoint::duration>(
                                   (now_() - *started_) / 2, kLogIntervalMin, kLogIntervalMax);
-  return fmt::format(
-      "progress {:.0f} %{}{}\n", 100 * done_, time_left_text(), latest_score_text(job));
+  return fmt::format("progress {}{}{}\n",
+                     percent_done_text(job.status.progress),
+                     time_left_text(job.status),
+                     latest_score_text(job));
 }
 
 std::string Progress::new_rounds(const FollowedJob& job) {
@@ -217,29 +239,25 @@ std::string Progress::new_rounds(const FollowedJob& job) {
   return update;
 }
 
-std::string Progress::new_rows(const wire::PredictionStatus& rows) {
+std::string Progress::new_rows(const wire::JobStatus& status) {
   // Batches can take a millisecond, so print only one line per 10 % of the rows.
-  const double tenths = std::floor(10 * share_of(rows));
-  if (tenths <= tenths_shown_) {
+  if (tenths_done(status) <= tenths_shown_) {
     return "";
   }
-  tenths_shown_ = tenths;
-  return "row " + std::to_string(rows.rows_done) + '/' + std::to_string(rows.rows) +
-         throughput_text(rows) + '\n';
-}
-
-std::string Progress::throughput_text(const wire::PredictionStatus& rows) const {
-  const double done =
-      static_cast<double>(rows.rows_done) - fraction_at_start_ * static_cast<double>(rows.rows);
-  const double passed = seconds_running();
-  return done >= 1 && passed > 0 ? fmt::format(", {:.0f} rows/s", done / passed) : "";
+  tenths_shown_ = tenths_done(status);
+  return fmt::format("row {}/{}{}\n", status.work_done, status.work_total, rate_text(status));
 }
 
 void Progress::log_lines(const FollowedJob& job) {
   const wire::JobStatus& status = job.status;
-  std::string update = status.__isset.prediction ? new_rows(status.prediction) : new_rounds(job);
+  std::string update = status.__isset.prediction ? new_rows(status) : new_rounds(job);
   update += new_epochs(job);
-  if (std::string line = state_text(status); line != last_state_) {
+  std::string line = state_text(status);
+  if (line.empty() && status.stage == "embedding") {
+    line = fmt::format(
+        "computing {} embeddings: {:.0f} %", status.work_total, 10 * tenths_done(status));
+  }
+  if (line != last_state_) {
     update += line.empty() ? "" : line + '\n';
     last_state_ = std::move(line);
   }
@@ -255,10 +273,10 @@ void Progress::log_lines(const FollowedJob& job) {
 std::string Progress::round_line(const FollowedJob& job) const {
   const wire::JobStatus& status = job.status;
   if (job.is_ensemble()) {
-    return fmt::format("training {} {:.1f} %{}{}",
-                       bar_of(done_),
-                       100 * done_,
-                       time_left_text(),
+    return fmt::format("training {} {}{}{}",
+                       bar_of(status),
+                       percent_done_text(status.progress, 1),
+                       time_left_text(status),
                        latest_score_text(job));
   }
   const std::int32_t shards_done = has_ended(status.state) ? status.shards : status.shards_done;
@@ -267,29 +285,21 @@ std::string Progress::round_line(const FollowedJob& job) const {
       "round {}/{} {}{}{}{}",
       std::max<std::int64_t>(status.round, std::ssize(job.rounds)),
       status.rounds,
-      bar_of(done_),
+      bar_of(status),
       status.shards == 0 ? "" : fmt::format(" {}/{} shards", shards_done, status.shards),
       logs_every_step_ && round != nullptr ? fmt::format(", error {:.4f}", round->validation_error)
                                            : latest_score_text(job),
-      time_left_text());
-}
-
-std::string Progress::row_line(const wire::PredictionStatus& rows) const {
-  return "row " + std::to_string(rows.rows_done) + '/' + std::to_string(rows.rows) + ' ' +
-         bar_of(share_of(rows)) + throughput_text(rows) +
-         (rows.__isset.accuracy ? fmt::format(", accuracy {:.4f}", rows.accuracy) : "");
+      time_left_text(status));
 }
 
 void Progress::draw(const FollowedJob& job) {
   const wire::JobStatus& status = job.status;
   std::string line = state_text(status);
   const std::string notice = status.waits_for_nodes ? "waiting for nodes" : status.notice;
-  if (is_preparing(status)) {
-    line =
-        (line.empty() ? status.stage + " the data" : line) + (notice.empty() ? "" : ", " + notice);
-  } else if (line.empty()) {
-    line = status.__isset.prediction ? row_line(status.prediction) + time_left_text()
-                                     : round_line(job);
+  if (line.empty()) {
+    line = is_preparing(status)        ? preparation_line(status)
+           : status.__isset.prediction ? row_line(status)
+                                       : round_line(job);
     line = fit_bar_line(std::move(line), columns_ - 1);
     if (!notice.empty()) {
       line += ", " + notice;

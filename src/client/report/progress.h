@@ -19,7 +19,14 @@ namespace gradmill::client {
 [[nodiscard]] std::string epoch_scores_text(const wire::EpochMetrics& point,
                                             const std::string& metric);
 
-/// Displays a job's progress: a progress bar on a terminal, otherwise log lines. Not thread-safe.
+/// Formats a completed fraction, rounded down so that only a finished job shows "100 %".
+[[nodiscard]] std::string percent_done_text(double fraction, int decimals = 0);
+
+/// Formats a job's estimate as ", 38 s left", or returns "" if it has none.
+[[nodiscard]] std::string time_left_text(const wire::JobStatus& status);
+
+/// Displays the progress that a job reports: as a bar on a terminal, otherwise as log lines. Not
+/// thread-safe.
 class Progress {
  public:
   /// Creates a progress display on `to`. `columns` is the terminal width, or 0 if `to` is not a
@@ -27,8 +34,9 @@ class Progress {
   Progress(std::ostream& to, unsigned columns, TimeSource now = TimePoint::clock::now);
   /// Logs every round and fit, and keeps the finished bar, as the positional client does.
   void log_every_step() { logs_every_step_ = true; }
-  /// Updates the progress display. Call this whenever the job's status changes.
-  void show(const FollowedJob& job);
+  /// Updates the progress display. Call this whenever the job's status changes. It does not
+  /// throw, because a display that fails must not end the job.
+  void show(const FollowedJob& job) noexcept;
   /// Ends the bar's line, so that other output can follow. Erases it if a summary will follow.
   void finish();
 
@@ -42,18 +50,11 @@ class Progress {
   /// Returns log lines for the validated rounds that have not been printed yet.
   [[nodiscard]] std::string new_rounds(const FollowedJob& job);
   /// Returns a log line if a prediction job has completed another 10 % of its rows, otherwise "".
-  [[nodiscard]] std::string new_rows(const wire::PredictionStatus& rows);
+  [[nodiscard]] std::string new_rows(const wire::JobStatus& status);
   /// Returns a log line about a job of fits if one is due, otherwise "".
   [[nodiscard]] std::string new_epochs(const FollowedJob& job);
   /// Formats the progress bar of a training job.
   [[nodiscard]] std::string round_line(const FollowedJob& job) const;
-  /// Formats the progress bar of a prediction job.
-  [[nodiscard]] std::string row_line(const wire::PredictionStatus& rows) const;
-  /// Formats the throughput in rows per second, or returns "" if it cannot be measured yet.
-  [[nodiscard]] std::string throughput_text(const wire::PredictionStatus& rows) const;
-  [[nodiscard]] double seconds_running() const;
-  /// Formats the estimated remaining time, or returns "" if there is no estimate.
-  [[nodiscard]] std::string time_left_text() const;
 
   std::ostream& to_;
   unsigned columns_;
@@ -61,7 +62,6 @@ class Progress {
   bool drawn_ = false;
   bool is_transient_ = false;  // Whether finish() erases the bar.
   bool logs_every_step_ = false;
-  double done_ = 0;  // The highest completed fraction so far. Lost work does not lower it.
   std::int64_t next_round_line_ = 0;
   std::size_t rounds_shown_ = 0;
   std::int32_t last_epoch_shown_ = 0;
@@ -69,9 +69,8 @@ class Progress {
   std::string last_state_;   // The last logged pending, paused or recovering message.
   std::string last_notice_;
   std::string last_wait_;             // Empty unless the job waits for nodes.
-  std::optional<TimePoint> started_;  // When the job was first seen running.
+  std::optional<TimePoint> started_;  // When the job was first seen fitting; paces the log.
   TimePoint next_epoch_line_{};
-  double fraction_at_start_ = 0;
 };
 
 }  // namespace gradmill::client

@@ -172,6 +172,15 @@ std::span<const wire::EpochMetrics> detailed_epochs(const FollowedJob& job) {
   return curve.empty() || curve.front().__isset.validation_loss ? curve : curve.first(0);
 }
 
+std::optional<double> epoch_seconds(const FollowedJob& job, const wire::EpochMetrics& point) {
+  const bool has_finished = !job.rounds.empty() && !job.rounds.front().tasks.empty();
+  const std::vector<double>& times = (has_finished ? job.rounds.front().tasks.front().training_log
+                                                   : job.status.fits.at(0).training_log)
+                                         .epoch_seconds;
+  const auto index = static_cast<std::size_t>(point.epoch) - 1;
+  return index < times.size() && times[index] > 0 ? std::optional(times[index]) : std::nullopt;
+}
+
 ordered_json epochs_to_json(const FollowedJob& job) {
   if (detailed_epochs(job).empty()) {
     return mean_curve_to_json(job);
@@ -185,6 +194,9 @@ ordered_json epochs_to_json(const FollowedJob& job) {
                       {"accuracy", 1 - point.validation_error}});
     if (point.__isset.score) {
       epochs.back()[job.status.metric_name] = point.score;
+    }
+    if (const std::optional<double> seconds = epoch_seconds(job, point)) {
+      epochs.back()["seconds"] = *seconds;
     }
   }
   return epochs;

@@ -41,7 +41,7 @@ struct FollowedJob {
 
 /// Returns whether a training job is in one of the stages before fitting.
 [[nodiscard]] inline bool is_preparing(const wire::JobStatus& job) {
-  return !job.stage.empty() && job.stage != "fitting";
+  return job.stage == "reading" || job.stage == "embedding" || job.stage == "encoding";
 }
 
 /// Returns the round that produced the job's final model: the best round if the job tracks it,
@@ -54,6 +54,10 @@ struct FollowedJob {
 /// Returns the epochs so far of a single fit that measures loss and accuracy on both its training
 /// and its validation data. They are worth a line each. It needs the task reports.
 [[nodiscard]] std::span<const wire::EpochMetrics> detailed_epochs(const FollowedJob& job);
+
+/// Returns the measured time of one of the detailed_epochs(), if it is known.
+[[nodiscard]] std::optional<double> epoch_seconds(const FollowedJob& job,
+                                                  const wire::EpochMetrics& point);
 
 /// Returns the learning curve for a JSON report. An ensemble's values are means over the members
 /// that had not stopped early, each validated on its own held-out fold.

@@ -72,7 +72,10 @@ void write_destinations(const FollowedJob& job, const Console& console) {
     console.print_line("trained in ",
                        elapsed_text(job.status.seconds),
                        job.location.empty() ? "" : " ",
-                       job.location);
+                       job.location,
+                       job.status.__isset.seconds_per_epoch
+                           ? ", " + elapsed_text(job.status.seconds_per_epoch) + " per epoch"
+                           : "");
     if (places.size() > 1) {
       places = {places.front() + "; " + places.back()};
     }

@@ -88,10 +88,6 @@ void start_attempt(ClusterState& state, Run& run, ScheduledTask& task, Member& n
   run.locality.record(task.definition->input, node.id);
   run.tasks.add_attempt(task, {node.id, id.attempt, state.now});
   job.highest_attempt = std::max(job.highest_attempt, id.attempt);
-  if (task.is_resumable()) {
-    job.fits.try_emplace(task.key());
-    ++job.revision;
-  }
 
   ++job.occupied_slots;
   node.attempts.emplace(id, Attempt{state.now});

@@ -13,7 +13,6 @@
 
 #include "coordinator/scheduler/attempts.h"
 #include "coordinator/scheduler/capacity.h"
-#include "coordinator/scheduler/job_progress.h"
 
 namespace gradmill::coordinator::sched {
 namespace {
@@ -213,13 +212,11 @@ NodeExplanation explain_member(const ClusterState& state,
 
 JobActivity describe_activity(const ClusterState& state, const JobEntry& job, TimePoint now) {
   JobActivity activity;
-  activity.fraction = fraction_done(job);
   activity.ahead = state.jobs.ahead_of(job);
   activity.notice = blocking_notice(state, job, now);
   const Run* const run = find_run(state, job);
   if (run != nullptr) {
     activity.progress = run->kind->progress();
-    activity.seconds_left = estimate_seconds_left(*run, now);
     activity.waits_for_nodes = run->waits_for_nodes();
     activity.waiting = run->tasks.waiting().size();
     if (activity.notice.empty() && has_mixed_runtimes(state, *run)) {
@@ -228,12 +225,13 @@ JobActivity describe_activity(const ClusterState& state, const JobEntry& job, Ti
           "bit-reproducible; select matching nodes with --node";
     }
   }
-  for (const auto& [key, progress] : job.fits) {
+  for (const auto& [fit, update] : job.fits) {
     std::string node;
-    if (run != nullptr && run->tasks.in_flight().contains(key)) {
-      node = state.nodes.at(run->tasks.in_flight().at(key)->attempts.front().node).address.text();
+    if (run != nullptr && update.task && run->tasks.in_flight().contains(*update.task)) {
+      const ScheduledTask& task = *run->tasks.in_flight().at(*update.task);
+      node = state.nodes.at(task.attempts.front().node).address.text();
     }
-    activity.fits.push_back({key, std::move(node), progress});
+    activity.fits.push_back({fit, std::move(node), update.progress});
   }
   return activity;
 }

@@ -16,7 +16,6 @@
 
 #include "base/number_text.h"
 #include "coordinator/scheduler/attempts.h"
-#include "coordinator/scheduler/job_progress.h"
 #include "job/planted.h"
 
 namespace gradmill::coordinator::sched {
@@ -72,7 +71,7 @@ void start_run(ClusterState& state, JobEntry& job) {
   run.job = &job;
   run.kind = std::move(kind);
   run.attempt_base = job.highest_attempt;
-  run.baseline_fraction = fraction_done(job);
+  job.meter.start(job.definition, job.durable.summary, state.now);
   const JobPriority priority{planted("priority-ignored") ? 0 : job.options.priority.level,
                              planted("weight-ignored") ? 1 : job.options.priority.weight};
   run.share = {job.number, priority, run.kind->share_unit()};
@@ -86,6 +85,7 @@ void stop_run(ClusterState& state, Run& run) {
     cancel_attempts(state, run, *run.tasks.in_flight().begin()->second);
   }
   state.outbox.send(StopComputations{run.id});
+  run.job->meter.stop();
   state.shares.remove(run.share);
   state.filters_expire_at = state.now;
   state.runs.erase(run.job->number);
@@ -108,15 +108,25 @@ NodeTallies commit_tallies(Run& run, std::uint32_t round) {
 void save_commit(ClusterState& state, JobEntry& job, job::Commit commit) {
   Run* const run = state.run_of(job);
   NodeTallies tallies = run != nullptr ? commit_tallies(*run, commit.summary.round) : job.tallies;
+  commit.summary.progress = job.meter.read(job.definition, job.latest_summary).fraction;
   job.latest_summary = commit.summary;
   job.last_ticket = state.outbox.save(JobCommitted{job.id, commit, std::move(tallies)});
   ++job.unsaved_commits;
   state.unsaved.push_back({job.last_ticket, &job, std::move(commit), state.now});
 }
 
+/// Keeps the furthest progress, because a copy or a retry starts from an earlier checkpoint.
+void update_fit(job::FitUpdate& known, job::FitUpdate update) {
+  known.task = update.task;
+  if (std::pair(update.progress.fraction, update.progress.curve.size()) >=
+      std::pair(known.progress.fraction, known.progress.curve.size())) {
+    known.progress = std::move(update.progress);
+  }
+}
+
 void publish_round(ClusterState& state, JobEntry& job, RoundReport report) {
   for (const TaskReport& task : std::exchange(report.tasks, {})) {
-    std::erase_if(job.fits, [&](const auto& fit) { return fit.first.shard == task.shard; });
+    job.fits.erase(task.shard);
   }
   JobEvent event{.event = "round_finished", .round = report.round};
   if (report.validation_error) {
@@ -352,12 +362,10 @@ void apply_effects(ClusterState& state, Run& run, job::Effects effects) {
     if (ScheduledTask* const task = run.tasks.find(key)) {
       cancel_attempts(state, run, *task);
       run.tasks.erase(*task);
-      job.fits.erase(key);
     }
   }
-  for (auto& [fit, progress] : effects.fit_progress) {
-    job.fits[{1, fit}] = std::move(progress);
-    ++job.revision;
+  for (auto& [fit, update] : effects.fits) {
+    update_fit(job.fits[fit], std::move(update));
   }
   for (job::Task& task : effects.tasks) {
     run.tasks.add(std::move(task), state.now);
@@ -365,6 +373,7 @@ void apply_effects(ClusterState& state, Run& run, job::Effects effects) {
   for (job::Computation& computation : effects.computations) {
     state.outbox.send(Compute{run.id, std::move(computation), job.id});
   }
+  measure_progress(state, run);
   for (job::Commit& commit : effects.commits) {
     const bool ends_run = commit.successor.has_value();
     save_commit(state, job, std::move(commit));
@@ -382,6 +391,11 @@ void apply_effects(ClusterState& state, Run& run, job::Effects effects) {
                      outcome->succeeded ? JobState::kSucceeded : JobState::kFailed,
                      {outcome->reason, outcome->message});
   }
+}
+
+void measure_progress(const ClusterState& state, const Run& run) {
+  run.job->meter.update(
+      run.kind->progress(), run.tasks.wants_slots() && run.tasks.attempts() == 0, state.now);
 }
 
 void advance_jobs(ClusterState& state) {

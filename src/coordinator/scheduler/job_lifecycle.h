@@ -23,6 +23,9 @@ void records_saved(ClusterState& state, std::uint64_t ticket);
 void deliver(ClusterState& state, Run& run, job::Event event);
 void apply_effects(ClusterState& state, Run& run, job::Effects effects);
 
+/// Updates the job's ProgressMeter with the state of its kind and its tasks.
+void measure_progress(const ClusterState& state, const Run& run);
+
 /// Fires the kinds' timers, completes transitions, admits queued jobs and starts their runs.
 void advance_jobs(ClusterState& state);
 

@@ -28,12 +28,12 @@ struct JobEntry : Job {
   std::optional<Transition> transition;
   job::Summary latest_summary;  ///< Includes the unsaved commits.
   std::size_t unsaved_commits = 0;
-  bool follows_restart = false;             ///< See job::Started.
-  std::size_t occupied_slots = 0;           ///< Includes cancelled attempts that have not ended.
-  std::uint64_t highest_attempt = 0;        ///< The next run's attempt ids start above it.
-  std::map<TaskKey, ml::FitProgress> fits;  ///< See JobActivity::fits.
-  std::int64_t end_visible_ms = 0;          ///< Unix time.
-  std::int64_t expiry_order = 0;            ///< Its end time, made monotonic; set by JobTable.
+  bool follows_restart = false;       ///< See job::Started.
+  std::size_t occupied_slots = 0;     ///< Includes cancelled attempts that have not ended.
+  std::uint64_t highest_attempt = 0;  ///< The next run's attempt ids start above it.
+  std::map<std::uint32_t, job::FitUpdate> fits;  ///< See JobActivity::fits.
+  std::int64_t end_visible_ms = 0;               ///< Unix time.
+  std::int64_t expiry_order = 0;                 ///< Its end time, made monotonic; set by JobTable.
 
   [[nodiscard]] bool is_admitted() const {
     return state == JobState::kRunning || state == JobState::kRecovering;

@@ -58,16 +58,6 @@ void on_accepted(ClusterState& state, const AttemptContext& context) {
   }
 }
 
-/// Keeps the furthest progress, because a copy or a retry starts from an earlier checkpoint.
-void update_fit(JobEntry& job, TaskKey key, ml::FitProgress progress) {
-  ml::FitProgress& known = job.fits[key];
-  if (std::pair(progress.fraction, progress.curve.size()) >
-      std::pair(known.fraction, known.curve.size())) {
-    known = std::move(progress);
-    ++job.revision;
-  }
-}
-
 /// Accounts for an attempt that has produced a result or a checkpoint, and cancels other copies.
 void on_output(ClusterState& state, const AttemptContext& context, const TaskResult& result) {
   const auto& [run, task, node, attempt] = context;
@@ -107,7 +97,7 @@ void on_done(ClusterState& state, const AttemptContext& context, TaskResult resu
   report.loss = result.loss;
   if (task.is_resumable()) {
     report.curve = result.progress.curve;
-    run.job->fits[key] = {1, report.curve};
+    report.log = result.progress.log;
   }
   ++run.uncommitted_results[key.round][report.node];
   run.tasks.erase(task);
@@ -123,7 +113,7 @@ void on_yielded(ClusterState& state, const AttemptContext& context, TaskResult r
   task.budget = {.diverged_on = task.budget.diverged_on};
   task.ready_at = state.now;
   task.yielded_on = node.id;
-  update_fit(*run.job, task.key(), std::move(result.progress));
+  deliver(state, run, job::TaskProgressed{task.key(), std::move(result.progress)});
   deliver(state, run, job::TaskCheckpointed{task.key(), std::move(result.output)});
 }
 
@@ -131,7 +121,6 @@ void accept_divergence(ClusterState& state, Run& run, ScheduledTask& task) {
   const TaskKey key = task.key();
   cancel_attempts(state, run, task);
   run.tasks.erase(task);
-  run.job->fits.erase(key);
   deliver(state, run, job::TaskDiverged{key});
 }
 
@@ -350,9 +339,12 @@ void record_progress(ClusterState& state,
     on_accepted(state, *context);
     std::ranges::find(context->task.attempts, id.attempt, &LiveAttempt::id)->confirmed = true;
   }
-  if (context->task.is_resumable() && progress.fraction > 0) {
+  const TaskInput& input = context->task.definition->input;
+  if (input.is_resumable() && progress.fraction > 0) {
     state.nodes.close_breaker(node);
-    update_fit(*context->run.job, id.key(), std::move(progress));
+  }
+  if (input.is_resumable() || input.operation == Operation::kFitRound) {
+    deliver(state, context->run, job::TaskProgressed{id.key(), std::move(progress)});
   }
 }
 

@@ -18,7 +18,6 @@
 #include "coordinator/scheduler/capacity.h"
 #include "coordinator/scheduler/explanation.h"
 #include "coordinator/scheduler/job_lifecycle.h"
-#include "coordinator/scheduler/job_progress.h"
 #include "coordinator/scheduler/node_filters.h"
 #include "coordinator/scheduler/outcomes.h"
 #include "coordinator/scheduler/placement.h"
@@ -84,7 +83,7 @@ struct Scheduler::State : sched::ClusterState {
     expire_reservations(*this);
     place_tasks(*this);
     preempt_fits(*this);
-    set_progress_baselines(*this);
+    for_each_run([this](const sched::Run& run) { measure_progress(*this, run); });
     copy_stragglers(*this);
     enforce_capacity_timeout(*this);
     report_waiting_jobs(*this);
@@ -420,6 +419,8 @@ void Scheduler::check_invariants() const {
   for (const auto& [number, job] : state_->jobs.all()) {
     const bool has_run = state_->runs.contains(number);
     GRADMILL_CHECK(job->occupied_slots == occupied[job->id]);
+    GRADMILL_CHECK(job->definition.specification->ensemble() == nullptr || job->fits.empty() ||
+                   job->fits.rbegin()->first < job->latest_summary.rounds);
     GRADMILL_CHECK(!has_run || (job->is_admitted() && !job->transition));
     GRADMILL_CHECK(state_->unsettled.contains(number) ==
                    (job->transition || (job->is_admitted() && !has_run)));
@@ -427,6 +428,7 @@ void Scheduler::check_invariants() const {
   GRADMILL_CHECK(occupied.size() == state_->jobs.all().size());
   for (const auto& [number, run] : state_->runs) {
     run.tasks.check_invariants();
+    GRADMILL_CHECK(run.kind->progress().fraction >= 0 && run.kind->progress().fraction <= 1);
     for (const auto& [key, task] : run.tasks.in_flight()) {
       for (const sched::LiveAttempt& attempt : task->attempts) {
         GRADMILL_CHECK(node(attempt.node).state != NodeState::kFailed);

@@ -62,9 +62,6 @@ struct Run {
   SlidingMedian task_times;
   DataLocality locality;
 
-  double baseline_fraction = 0;  ///< The job's progress at `baseline_at`, or else at the start.
-  std::optional<TimePoint> baseline_at;  ///< See set_progress_baselines().
-
   /// The tasks in flight when contact with a node was lost, and whether it had confirmed each.
   std::map<NodeId, std::map<TaskKey, bool>> crash_suspects;
   std::set<TaskKey> diverged;  ///< The tasks whose divergence may still need confirmation.

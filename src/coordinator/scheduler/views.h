@@ -11,6 +11,7 @@
 #include "base/time.h"
 #include "coordinator/scheduler/policy/policy.h"
 #include "coordinator/scheduler/record.h"
+#include "job/progress_meter.h"
 #include "protocol/task.h"
 
 namespace gradmill::coordinator {
@@ -29,11 +30,16 @@ struct Job : StoredJob {
   std::uint64_t last_ticket = 0;        ///< Of its latest record; 0 if there is none.
   std::optional<JobCommand> command{};  ///< The latest command that has yet to take effect.
   bool changing_state = false;  ///< A pause, resumption or end is decided but not yet visible.
+  job::ProgressMeter meter{};
+
+  [[nodiscard]] JobProgress progress() const {
+    return meter.read(definition, durable.summary, state == JobState::kSucceeded);
+  }
 };
 
-/// A resumable task that has started.
+/// A fit that has started.
 struct FitActivity {
-  TaskKey key;
+  std::uint32_t fit = 0;     ///< Zero-based.
   std::string node;          ///< HOST:PORT; empty unless it is running.
   ml::FitProgress progress;  ///< The fraction is 1 once it has finished.
 };
@@ -45,8 +51,6 @@ struct JobActivity {
   std::size_t waiting = 0;                ///< Its tasks without a node.
   std::string notice;                     ///< What blocks the job, if anything.
   std::vector<FitActivity> fits;          ///< Each is listed until a durable report includes it.
-  double fraction = 0;                    ///< The completed part of its work, from 0 to 1.
-  std::optional<double> seconds_left{};   ///< Set once a running job has made progress.
   bool waits_for_nodes = false;           ///< No live node can run its tasks.
 };
 

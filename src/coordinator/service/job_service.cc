@@ -202,12 +202,7 @@ wire::JobSummary JobService::summary_of(const Job& job) {
     }
   }
   if (!has_ended(job.state)) {
-    const JobActivity activity = scheduler_->activity(job, Clock::now());
-    summary.message = notice_of(job, activity);
-    summary.progress = activity.fraction;
-    if (activity.seconds_left) {
-      summary.__set_seconds_left(*activity.seconds_left);
-    }
+    summary.message = notice_of(job, scheduler_->activity(job, Clock::now()));
   }
   if (job.state == JobState::kRunning) {
     const QueryStatistics tasks =

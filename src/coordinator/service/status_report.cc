@@ -42,16 +42,6 @@ wire::PredictionStatus report_prediction(const PredictionPlan& plan, const job::
   return report;
 }
 
-const char* stage_of(const Job& job) {
-  const job::Summary& summary = job.durable.summary;
-  if (job.definition.specification->source() == nullptr) {
-    return job.definition.specification->prediction() == nullptr ? "fitting" : "";
-  }
-  return summary.items + summary.rows == 0    ? "reading"
-         : summary.items_done < summary.items ? "embedding"
-                                              : "encoding";
-}
-
 /// Fills the fields that JobStatus and JobSummary have in common.
 template <class Report>
 Report report_job(const Job& job) {
@@ -59,7 +49,7 @@ Report report_job(const Job& job) {
   Report report;
   report.job_id = job.id;
   report.kind = summary.kind;
-  report.stage = stage_of(job);
+  wire::set_progress(report, job.progress());
   report.items = static_cast<std::int64_t>(summary.items);
   report.items_done = static_cast<std::int64_t>(summary.items_done);
   report.state = wire::to_wire(job.state);
@@ -103,10 +93,13 @@ std::vector<wire::EpochMetrics> report_curve(std::span<const ml::EpochMetrics> c
 wire::FitStatus report_fit(const FitActivity& fit, bool with_curve) {
   const std::span<const ml::EpochMetrics> curve(fit.progress.curve);
   wire::FitStatus report;
-  report.fit = static_cast<std::int32_t>(fit.key.shard) + 1;
+  report.fit = static_cast<std::int32_t>(fit.fit) + 1;
   report.node = fit.node;
   report.fraction = fit.progress.fraction;
   report.curve = report_curve(with_curve || curve.empty() ? curve : curve.last(1));
+  if (with_curve) {
+    wire::set_training_log(report, fit.progress.log);
+  }
   return report;
 }
 
@@ -121,6 +114,7 @@ wire::TaskReport report_task_of_round(const TaskReport& task) {
   report.loss = task.loss;
   report.attempts = static_cast<std::int32_t>(task.attempts);
   report.curve = report_curve(task.curve);
+  wire::set_training_log(report, task.log);
   if (task.candidate) {
     report.__set_candidate(static_cast<std::int32_t>(*task.candidate) + 1);
     report.__set_fold(static_cast<std::int32_t>(task.fold) + 1);
@@ -181,7 +175,6 @@ wire::JobStatus report_status(const Job& job,
   report.job_digest = wire::to_wire(job.digest);
   report.pending_command = pending_command(job);
   report.ahead = static_cast<std::int32_t>(activity.ahead);
-  report.progress = activity.fraction;
   report.waits_for_nodes = activity.waits_for_nodes;
   report.resumable = job.end.resumable;
   if (activity.progress) {
@@ -199,6 +192,9 @@ wire::JobStatus report_status(const Job& job,
     report.parameters_bytes = static_cast<std::int64_t>(weights->bytes);
   } else if (summary.parameters) {
     report.__set_parameters_sha256(wire::to_wire(*summary.parameters));
+  }
+  if (summary.seconds_per_epoch) {
+    report.__set_seconds_per_epoch(*summary.seconds_per_epoch);
   }
   report.metric_name = metric_name(*job.definition.specification);
   report.metrics = summary.metrics;
@@ -243,9 +239,6 @@ wire::JobSummary summarize(const Job& job, SchedulingMode scheduling) {
   if (const std::optional<double> score = job.durable.summary.score) {
     summary.metric = {{metric_name(*job.definition.specification), *score}};
   }
-  summary.progress = job.state == JobState::kSucceeded
-                         ? 1.0
-                         : static_cast<double>(summary.round) / std::max(summary.rounds, 1);
   for (const auto& [node, tally] : job.tallies) {
     summary.tasks += static_cast<std::int64_t>(tally.tasks);
   }

@@ -102,6 +102,8 @@ void visit_fields(MaybeConst<Summary> auto& summary, const auto& field) {
   field("metrics", summary.metrics);
   field("quality_warning", summary.quality_warning);
   field("candidates", summary.candidates);
+  field("seconds_per_epoch", summary.seconds_per_epoch);
+  field("progress", summary.progress);
   field("leaderboard", summary.leaderboard);
 }
 

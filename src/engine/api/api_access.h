@@ -89,6 +89,15 @@ void set_targets(table::Table& table, Dataset targets, const std::vector<std::st
   return std::isfinite(value) ? table::Cell::of_number(value + 0.0) : table::Cell();
 }
 
+using ProgressCallback = std::function<void(const TrainProgress&)>;
+
+/// Returns a function that calls `callback`, if that is set, until it throws. A display that fails
+/// must not end a training.
+[[nodiscard]] ProgressCallback without_exceptions(ProgressCallback callback);
+
+/// Records the latest validated epoch of the zero-based `fit`.
+void set_latest_epoch(TrainProgress& to, std::uint32_t fit, const ml::EpochMetrics& point);
+
 /// Appends an epoch to TrainResult::history, if it belongs to an image network.
 void add_to_history(const ml::EpochMetrics& point, TrainResult& result);
 

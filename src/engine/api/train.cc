@@ -1,7 +1,5 @@
 #include "gradmill/train.h"
 
-#include <algorithm>
-#include <numeric>
 #include <utility>
 
 #include "engine/api/api_access.h"
@@ -12,57 +10,6 @@
 
 namespace gradmill {
 namespace {
-
-/// Combines the progress of a job's fits. A job that trains in rounds counts as one fit, and each
-/// of its rounds as an epoch.
-class ProgressTracker {
- public:
-  explicit ProgressTracker(const TrainOptions& options) : callback_(options.on_progress) {}
-
-  void fit_advanced(std::uint32_t fit, const ml::FitProgress& progress) {
-    if (fit >= fits_) {
-      return;  // A speculative fit that the job does not need.
-    }
-    if (!progress.curve.empty()) {
-      latest_.at(fit) = progress.curve.back();
-    }
-    report(fit, progress.fraction);
-  }
-
-  void committed(const job::Commit& commit) {
-    const job::Summary& summary = commit.summary;
-    const bool is_ensemble = summary.kind != "training";
-    fits_ = is_ensemble ? summary.rounds : 1;
-    fractions_.resize(fits_);
-    latest_.resize(fits_);
-    if (commit.report && is_ensemble) {
-      report(summary.round - 1, 1);
-    } else if (commit.report) {
-      if (const std::optional<double> error = commit.report->validation_error) {
-        latest_.front() = {summary.round, 0, *error};
-      }
-      report(0, static_cast<double>(summary.round) / summary.rounds);
-    }
-  }
-
- private:
-  void report(std::uint32_t fit, double fraction) {
-    fractions_.at(fit) = std::max(fractions_.at(fit), fraction);
-    done_ = std::max(done_, std::accumulate(fractions_.begin(), fractions_.end(), 0.0) / fits_);
-    callback_({.fraction = done_,
-               .fit = fit,
-               .fits = fits_,
-               .epoch = latest_[fit].epoch,
-               .training_loss = latest_[fit].training_loss,
-               .validation_error = latest_[fit].validation_error});
-  }
-
-  const std::function<void(const TrainProgress&)>& callback_;
-  std::uint32_t fits_ = 1;         // Shrinks to the exact count once the last stage starts.
-  std::vector<double> fractions_;  // By fit, like `latest_`.
-  std::vector<ml::EpochMetrics> latest_;
-  double done_ = 0;
-};
 
 TrainResult train_in_process(engine::TrainingInput input,
                              const TrainOptions& options,
@@ -75,18 +22,29 @@ TrainResult train_in_process(engine::TrainingInput input,
   local.on_planned = [&](const JobSpecification& /*planned*/, const table::Schema& inferred) {
     schema = inferred;
   };
-  ProgressTracker tracker(options);
+  TrainProgress latest;
   std::vector<ml::EpochMetrics> curve;
   local.on_commit = [&](const job::Commit& commit) {
     if (commit.report && !commit.report->tasks.empty()) {
       curve = commit.report->tasks.front().curve;
     }
-    if (options.on_progress) {
-      tracker.committed(commit);
+    const bool has_fits = commit.summary.kind != "training";
+    latest.fits = has_fits ? commit.summary.rounds : 1;
+    if (!has_fits && commit.report && commit.report->validation_error) {
+      engine::set_latest_epoch(
+          latest, 0, {commit.report->round, 0, *commit.report->validation_error});
     }
   };
   if (options.on_progress) {
-    local.on_fit_progress = std::bind_front(&ProgressTracker::fit_advanced, &tracker);
+    local.on_fit_progress = [&](std::uint32_t fit, const ml::FitProgress& progress) {
+      engine::set_latest_epoch(
+          latest, fit, progress.curve.empty() ? ml::EpochMetrics() : progress.curve.back());
+    };
+    local.on_progress =
+        [&, show = engine::without_exceptions(options.on_progress)](const JobProgress& progress) {
+          static_cast<JobProgress&>(latest) = progress;
+          show(latest);
+        };
   }
   engine::Resolvers resolvers;
   resolvers.threads = local.threads;
@@ -111,6 +69,25 @@ TrainResult train_in_process(engine::TrainingInput input,
 }
 
 }  // namespace
+
+void engine::set_latest_epoch(TrainProgress& to, std::uint32_t fit, const ml::EpochMetrics& point) {
+  to.fit = fit;
+  to.epoch = point.epoch;
+  to.training_loss = point.training_loss;
+  to.validation_error = point.validation_error;
+}
+
+engine::ProgressCallback engine::without_exceptions(ProgressCallback callback) {
+  return [callback = std::move(callback)](const TrainProgress& progress) mutable {
+    try {
+      if (callback) {
+        callback(progress);
+      }
+    } catch (...) {
+      callback = nullptr;
+    }
+  };
+}
 
 void engine::add_to_history(const ml::EpochMetrics& point, TrainResult& result) {
   if (point.training_error && point.validation_loss) {

@@ -112,7 +112,14 @@ class LocalExecutor {
           attachment = options_.load(attachment.ref);
         }
       }
-      return options_.run_task(key, input, cancel.get_token(), worker);
+      const auto report = [&](ml::FitProgress progress) {
+        const std::lock_guard reporting(mutex_);
+        if (running_.contains(key)) {
+          deliver(job::TaskProgressed{key, std::move(progress)});
+        }
+      };
+      return options_.run_task(
+          key, input, {.stop = cancel.get_token(), .on_progress = report}, worker);
     });
     queued.compute_seconds += to_seconds(Clock::now() - started_at);
     if (running_.erase(key) > 0) {
@@ -131,7 +138,8 @@ class LocalExecutor {
           .epochs = result.epochs,
           .loss = result.loss,
           .attempts = 1,
-          .curve = result.progress.curve};
+          .curve = result.progress.curve,
+          .log = result.progress.log};
       deliver(job::TaskFinished{key, std::move(result), std::move(report)});
     } else if (state == TaskState::kYielded) {
       queued.task.input.checkpoint = result.output;
@@ -164,9 +172,9 @@ class LocalExecutor {
     for (job::Computation& computation : effects.computations) {
       computations_.push_back(std::move(computation));
     }
-    for (const auto& [fit, progress] : effects.fit_progress) {
+    for (const auto& [fit, update] : effects.fits) {
       if (options_.on_fit_progress) {
-        options_.on_fit_progress(fit, progress);
+        options_.on_fit_progress(fit, update.progress);
       }
     }
     for (const job::Commit& commit : effects.commits) {
@@ -174,6 +182,9 @@ class LocalExecutor {
       if (commit.successor) {
         end();
       }
+    }
+    if (options_.on_progress && !ended_.stop_requested()) {
+      options_.on_progress(kind_.progress());
     }
     if (effects.timer) {
       timer_ = effects.timer;

@@ -17,13 +17,16 @@ struct ExecutorOptions {
   std::stop_token stop{};
   BlobLoader load{};  ///< For Task::prepare and computations.
   /// Computes a task, usually with a job::TaskRunner. Concurrent calls have distinct values of
-  /// `worker`, in [0, workers). It may return kCancelled only after a stop request on its token.
-  std::function<job::RunResult(TaskKey, const TaskInput&, const std::stop_token&, int worker)>
+  /// `worker`, in [0, workers). It may return kCancelled only after a stop request on `control`.
+  std::function<job::RunResult(
+      TaskKey, const TaskInput&, const job::TaskControl& control, int worker)>
       run_task{};
   /// Receives the commits in order; each is acknowledged on return. Calls never overlap.
   std::function<void(const job::Commit&)> on_commit{};
-  /// If set, receives job::Effects::fit_progress, like `on_commit`.
+  /// If set, receives job::Effects::fits, like `on_commit`.
   std::function<void(std::uint32_t fit, const ml::FitProgress&)> on_fit_progress{};
+  /// If set, receives job::Kind::progress() after every event, like `on_commit`.
+  std::function<void(const job::Progress&)> on_progress{};
 };
 
 /// Starts `kind` and returns its outcome, or nothing if it was stopped first or has a successor.

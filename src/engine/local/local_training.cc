@@ -9,6 +9,7 @@
 #include "engine/local/local_executor.h"
 #include "engine/pipeline/preparer.h"
 #include "job/kinds.h"
+#include "job/progress_meter.h"
 #include "model/evaluation/interval_calibration.h"
 #include "model/evaluation/validation_rows.h"
 #include "model/model.h"
@@ -88,7 +89,9 @@ class LocalTraining {
     execute();
     const job::TrainingOutputs outputs("", definition_, state_, reports_);
     require_progress(outputs.has_model());
-    return job::assemble_model(outputs, load_);
+    job::AssembledModel model = job::assemble_model(outputs, load_);
+    report_progress(true);
+    return model;
   }
 
  private:
@@ -128,6 +131,7 @@ class LocalTraining {
     for (runners_.clear(); std::ssize(runners_) < workers;) {
       runners_.emplace_back(threads / workers);
     }
+    meter_.start(definition_, state_.summary, TimePoint::clock::now());
     const std::optional<job::Outcome> outcome =
         execute_locally(*kind,
                         {.workers = workers,
@@ -135,7 +139,8 @@ class LocalTraining {
                          .load = load_,
                          .run_task = std::bind_front(&LocalTraining::run_task, this),
                          .on_commit = std::bind_front(&LocalTraining::committed, this),
-                         .on_fit_progress = std::bind_front(&LocalTraining::fit_advanced, this)});
+                         .on_fit_progress = options_.on_fit_progress,
+                         .on_progress = std::bind_front(&LocalTraining::advanced, this)});
     if (outcome && !outcome->succeeded) {
       throw job_error(outcome->reason, outcome->message);
     }
@@ -184,15 +189,12 @@ class LocalTraining {
 
   job::RunResult run_task(TaskKey key,
                           const TaskInput& input,
-                          const std::stop_token& stop,
+                          job::TaskControl control,
                           int worker) {
     job::TaskResources resources;
     resources.shard = [&] { return prepared_shard(input); };
     resources.model = [this] { return backbone_; };
-    const job::TaskControl control = {
-        .stop = stop,
-        .on_progress = std::bind_front(&LocalTraining::fit_advanced, this, key.shard),
-        .wants_partial_result = true};
+    control.wants_partial_result = true;
     job::RunResult task =
         runners_[static_cast<std::size_t>(worker)].run(key, input, resources, control);
     // A partly trained member would hurt an ensemble, but is better than no model at all.
@@ -204,10 +206,14 @@ class LocalTraining {
     return task;
   }
 
-  void fit_advanced(std::uint32_t fit, const ml::FitProgress& progress) {
-    if (options_.on_fit_progress) {
-      const std::lock_guard lock(callback_mutex_);
-      options_.on_fit_progress(fit, progress);
+  void advanced(const job::Progress& work) {
+    meter_.update(work, false, TimePoint::clock::now());
+    report_progress(false);
+  }
+
+  void report_progress(bool has_succeeded) const {
+    if (options_.on_progress) {
+      options_.on_progress(meter_.read(definition_, state_.summary, has_succeeded));
     }
   }
 
@@ -224,7 +230,6 @@ class LocalTraining {
     if (commit.report) {
       reports_.emplace_back(*commit.report).tasks = std::vector<job::TaskReport>();
     }
-    const std::lock_guard lock(callback_mutex_);
     options_.on_commit(commit);
   }
 
@@ -234,6 +239,7 @@ class LocalTraining {
   job::Definition definition_;
   job::DurableState state_;
   std::vector<job::RoundReport> reports_;
+  job::ProgressMeter meter_;
 
   std::shared_ptr<const model::Model> backbone_;
   std::vector<job::TaskRunner> runners_;  // One per worker.
@@ -242,7 +248,6 @@ class LocalTraining {
   std::map<std::pair<BlobRef, std::string>, CachedShard>
       shards_;  // By shard and Learner::data_key().
   std::atomic<std::uint64_t> prepared_bytes_ = 0;
-  std::mutex callback_mutex_;
 };
 
 }  // namespace

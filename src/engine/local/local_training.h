@@ -7,6 +7,7 @@
 
 #include "engine/embed/embedding_cache.h"
 #include "engine/plan/training_job.h"
+#include "gradmill/progress.h"
 #include "job/assembly.h"
 
 namespace gradmill::engine {
@@ -18,10 +19,12 @@ struct LocalOptions {
   /// Called once, before the first fit or round.
   std::function<void(const JobSpecification&, const table::Schema&)> on_planned =
       [](const auto&, const auto&) {};
-  /// Reports the progress of every stage.
+  /// Receives the commits of every stage.
   std::function<void(const job::Commit&)> on_commit = [](const job::Commit&) {};
   /// If set, receives the progress of the zero-based `fit` of an ensemble at least once per epoch.
   std::function<void(std::uint32_t fit, const ml::FitProgress&)> on_fit_progress{};
+  /// If set, receives the job's progress after every event. It ends at 1 if there is a model.
+  std::function<void(const JobProgress&)> on_progress{};
   EmbeddingCacheOptions embedding_cache{};
 };
 

@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "job/kinds/ensemble_progress.h"
 #include "job/kinds/running_fits.h"
 #include "job/kinds/training_state.h"
 #include "job/kinds/validation_task.h"
@@ -93,8 +94,10 @@ class EnsembleKind final : public Kind, private FitObserver {
   }
 
   [[nodiscard]] Progress progress() const override {
-    return {std::min(summary_.round + 1, summary_.rounds),
-            static_cast<std::uint32_t>(specs_.size() - running_.size())};
+    return {.round = std::min(summary_.round + 1, summary_.rounds),
+            .tasks_done = static_cast<std::uint32_t>(specs_.size() - running_.size()),
+            .fraction = progress_.fraction(),
+            .is_steady = progress_.is_steady()};
   }
 
   [[nodiscard]] std::string task_name(TaskKey key) const override {
@@ -134,15 +137,22 @@ class EnsembleKind final : public Kind, private FitObserver {
   /// Appends a stage's fits, and starts those that have no result.
   void start_fits(const ml::Stage& stage, Effects& effects) {
     summary_.rounds = stage.fit_count;
+    const ml::Portfolio& portfolio = definition_.specification->ensemble()->portfolio;
+    std::vector<EnsembleProgress::Fit> unfinished;
     for (const ml::FitSpec& spec : stage.fits) {
       const auto fit = static_cast<std::uint32_t>(specs_.size());
       specs_.push_back(spec);
       if (fit >= summary_.round && !finished_.contains(fit)) {
         running_.try_emplace(fit);
-        fits_->start(fit, spec, std::exchange(suspended_[fit], {}), effects);
+        const ml::LearnerPtr learner = portfolio.candidate(spec.candidate);
+        unfinished.push_back({fit, spec.candidate, learner->cost(definition_.shard_rows[0]).work});
       }
     }
     const auto planned = static_cast<std::uint32_t>(specs_.size());
+    progress_.start_stage(unfinished, planned, stage.fit_count, ml::trial_count(portfolio));
+    for (const EnsembleProgress::Fit& fit : unfinished) {
+      fits_->start(fit.index, specs_[fit.index], std::exchange(suspended_[fit.index], {}), effects);
+    }
     // If no fit runs, the next stage is planned at once. After a restart, its fits may already have
     // results or checkpoints, which a speculative task would ignore.
     const std::size_t likely = running_.empty() ? 0
@@ -251,6 +261,10 @@ class EnsembleKind final : public Kind, private FitObserver {
     summary_.score = validation.score;
     summary_.rows_left_out = validation.rows_left_out;
     add_to_totals(summary_.candidates, specs_[fit].candidate, result.report.value_or(TaskReport()));
+    if (result.report) {
+      summary_.seconds_per_epoch =
+          result.report->log.seconds_per_epoch(result.report->curve.size());
+    }
     accepted_.push_back(result.data);
     Commit& commit = commit_entry(fit, std::nullopt, effects);
     commit.outputs[fit] = result.data;
@@ -276,6 +290,11 @@ class EnsembleKind final : public Kind, private FitObserver {
     return effects.commits.emplace_back(Commit{summary_, {{fit, std::move(entry)}}});
   }
 
+  void progressed(std::uint32_t fit, FitUpdate update, Effects& effects) override {
+    progress_.advance(fit, update.progress.fraction);
+    effects.fits[fit] = std::move(update);
+  }
+
   void checkpointed(std::uint32_t fit,
                     std::vector<Blob> checkpoint,
                     TimePoint now,
@@ -290,6 +309,9 @@ class EnsembleKind final : public Kind, private FitObserver {
   }
 
   void finished(std::uint32_t fit, SavedFit result, Effects& effects) override {
+    const TaskReport& report = result.report.value();
+    progress_.finish(fit, report.compute);
+    effects.fits[fit] = {{1, report.curve, report.log}};
     running_.erase(fit);
     commit_entry(fit, result.to_entry(), effects);
     finished_[fit] = std::move(result);
@@ -312,6 +334,7 @@ class EnsembleKind final : public Kind, private FitObserver {
   const std::unique_ptr<RunningFits> fits_;
   const bool validates_on_nodes_;
   Summary summary_;  // Its rounds are the accepted fits.
+  EnsembleProgress progress_;
   bool is_planning_ = true;
   bool is_validating_ = false;
   TimePoint last_report_at_{};

@@ -1,5 +1,6 @@
 #include "job/kinds/network_kind.h"
 
+#include <algorithm>
 #include <cmath>
 #include <utility>
 
@@ -76,10 +77,15 @@ class NetworkKind final : public Kind {
 
   void handle(Event event, TimePoint now, Effects& effects) override {
     std::visit(Overload{[&](Started&) { start(effects); },
+                        [&](TaskProgressed& task) {
+                          fraction_ = std::max(fraction_, task.progress.fraction);
+                          effects.fits[0] = {std::move(task.progress), task.key};
+                        },
                         [&](TaskCheckpointed& task) { save(task.checkpoint, now, effects); },
                         [&](Committed&) { is_saving_ = false; },
                         [&](TaskFinished& task) {
                           is_finished_ = true;
+                          effects.fits[0] = {{1, task.report.curve}};
                           effects.computations.push_back(complete_network_job(std::move(task)));
                         },
                         [&](TaskDiverged&) {
@@ -89,7 +95,10 @@ class NetworkKind final : public Kind {
                event);
   }
 
-  [[nodiscard]] Progress progress() const override { return {1, is_finished_ ? 1U : 0U}; }
+  [[nodiscard]] Progress progress() const override {
+    return {
+        .round = 1, .tasks_done = is_finished_ ? 1U : 0U, .fraction = is_finished_ ? 1 : fraction_};
+  }
 
   [[nodiscard]] std::string task_name(TaskKey /*key*/) const override { return "the fit"; }
 
@@ -114,6 +123,7 @@ class NetworkKind final : public Kind {
 
   Task task_;  // Until the job starts.
   bool is_finished_;
+  double fraction_ = 0;
   bool is_saving_ = false;
   TimePoint next_save_ = TimePoint::min();
 };

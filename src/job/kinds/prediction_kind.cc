@@ -50,7 +50,11 @@ class PredictionKind final : public Kind {
     }
   }
 
-  [[nodiscard]] Progress progress() const override { return {1, batches_done_}; }
+  [[nodiscard]] Progress progress() const override {
+    return {.round = 1,
+            .tasks_done = batches_done_,
+            .fraction = fraction_of(summary_.rows_done, summary_.rows)};
+  }
 
   [[nodiscard]] std::string task_name(TaskKey key) const override {
     const auto found = open_.find(key);

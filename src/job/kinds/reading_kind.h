@@ -11,7 +11,11 @@ namespace gradmill::job {
 /// A kind that alternates between long computations and commits of their results.
 class ReadingKind : public Kind {
  public:
-  [[nodiscard]] Progress progress() const override { return {}; }
+  [[nodiscard]] Progress progress() const override {
+    const std::uint64_t total = summary_.rows + summary_.items;
+    return {.fraction = fraction_of(summary_.rows_done + summary_.items_done, total),
+            .is_steady = total > 0};
+  }
 
  protected:
   using Step = std::function<void(Effects&)>;

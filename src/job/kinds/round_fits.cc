@@ -23,7 +23,7 @@ class RoundFits final : public RunningFits {
              Effects& effects) override {
     const ml::LearnerPtr learner =
         definition_.specification->ensemble()->portfolio.candidate(spec.candidate);
-    const Fit& fit = fits_[index] = {spec, learner, learner->in_rounds()};
+    const Fit& fit = fits_[index] = {spec, learner, learner->in_rounds(), !checkpoint.empty()};
     compute(index,
             effects,
             [job = definition_, spec, rounds = fit.rounds, saved = std::move(checkpoint)](
@@ -48,6 +48,8 @@ class RoundFits final : public RunningFits {
   void handle(Event event, TimePoint /*now*/, Effects& effects) override {
     if (auto* const task = std::get_if<TaskFinished>(&event)) {
       answered(std::move(*task), effects);
+    } else if (const auto* const running = std::get_if<TaskProgressed>(&event)) {
+      preview(*running, effects);
     } else if (std::holds_alternative<TaskDiverged>(event)) {  // Only a merge can tell.
       effects.outcome = Outcome{false, "internal", "nodes reported that a round diverged"};
     }
@@ -63,14 +65,40 @@ class RoundFits final : public RunningFits {
     ml::FitSpec spec;
     ml::LearnerPtr learner;
     std::shared_ptr<const ml::FitInRounds> rounds;
+    bool is_resuming = false;
     std::vector<Blob> state{};
     std::map<std::size_t, Blob> answers{};         // By shard.
     TaskReport report{.node = "", .attempts = 1};  // Sums the times of its tasks.
+    double round_seconds = 0;  // Of the round's slowest task so far, without its wait for a slot.
+    std::optional<ml::FitProgress> merged{};  // Unknown in the first round after resuming.
+    std::map<std::size_t, ml::FitProgress> in_round{};  // By shard.
   };
   struct ShardTask {
     std::uint32_t fit = 0;
     std::size_t shard = 0;
   };
+
+  /// Shows a round before it is merged, because it may be as long as an epoch. Until then, the
+  /// losses of one shard stand in for the mean of all.
+  void preview(const TaskProgressed& task, Effects& effects) {
+    const auto [index, shard] = ShardTask(tasks_.at(task.key));
+    Fit& fit = fits_.at(index);
+    if (!fit.merged || task.progress.fraction <= fit.merged->fraction) {
+      return;
+    }
+    fit.in_round[shard] = task.progress;
+    ml::FitProgress shown = *fit.merged;
+    double gain = 0;
+    for (const auto& [number, progress] : fit.in_round) {
+      gain += progress.fraction - shown.fraction;
+    }
+    shown.fraction =
+        std::min(1.0, shown.fraction + gain / static_cast<double>(definition_.shard_rows.size()));
+    for (const ml::BatchLoss& point : fit.in_round.begin()->second.log.losses) {
+      shown.log.add_loss(point.batch, point.loss);
+    }
+    observer_.progressed(index, {std::move(shown)}, effects);
+  }
 
   void answered(TaskFinished task, Effects& effects) {
     const auto [index, shard] = ShardTask(tasks_.extract(task.key).mapped());
@@ -79,6 +107,7 @@ class RoundFits final : public RunningFits {
     fit.report.node = task.report.node;
     fit.report.compute += task.report.compute;
     fit.report.transfer += task.report.transfer;
+    fit.round_seconds = std::max(fit.round_seconds, task.report.compute + task.report.transfer);
     if (fit.answers.size() < definition_.shard_rows.size()) {
       return;
     }
@@ -86,13 +115,14 @@ class RoundFits final : public RunningFits {
             effects,
             [rounds = fit.rounds,
              state = std::exchange(fit.state, {}),
+             seconds = std::exchange(fit.round_seconds, 0),
              answers = std::exchange(fit.answers, {})](const BlobLoader& /*load*/) {
               std::vector<std::string_view> bytes;
               bytes.reserve(answers.size());
               for (const auto& answer : answers) {
                 bytes.push_back(verified_bytes(answer.second));
               }
-              return rounds->merge(state, bytes);
+              return rounds->merge(state, bytes, seconds);
             });
   }
 
@@ -135,6 +165,10 @@ class RoundFits final : public RunningFits {
                    Effects& effects) {
     Fit& fit = fits_.at(index);
     fit.state = next.blobs;
+    fit.in_round.clear();
+    if (!std::exchange(fit.is_resuming, false)) {
+      fit.merged = next.progress;
+    }
     const std::uint64_t answer_bytes_max = fit.rounds->answer_bytes_max();
     for (std::size_t shard = 0; shard < definition_.shard_rows.size(); ++shard) {
       Task& task = effects.tasks.emplace_back(
@@ -149,7 +183,7 @@ class RoundFits final : public RunningFits {
       tasks_[task.key] = {index, shard};
     }
     if (next.progress.fraction > 0) {
-      effects.fit_progress[index] = next.progress;
+      observer_.progressed(index, {next.progress}, effects);
       observer_.checkpointed(index, next.blobs, now, effects);
     }
   }
@@ -167,7 +201,8 @@ class RoundFits final : public RunningFits {
     report.epochs = result.epochs;
     report.loss = result.loss;
     report.curve = progress.curve;
-    effects.fit_progress[index] = progress;
+    report.log = progress.log;
+    observer_.progressed(index, {progress}, effects);
     observer_.finished(index, {record, std::move(report)}, effects);
   }
 

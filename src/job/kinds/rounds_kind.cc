@@ -64,7 +64,11 @@ class RoundsKind final : public Kind {
   }
 
   [[nodiscard]] Progress progress() const override {
-    return {round_, collecting_ ? static_cast<std::uint32_t>(results_.size()) : shards_};
+    const auto done = collecting_ ? static_cast<std::uint32_t>(results_.size()) : shards_;
+    return {.round = round_,
+            .tasks_done = done,
+            .fraction = fraction_of(std::uint64_t{round_} * shards_ + done - shards_,
+                                    std::uint64_t{pipeline_.plan().rounds} * shards_)};
   }
 
   [[nodiscard]] std::string task_name(TaskKey key) const override {

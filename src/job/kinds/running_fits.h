@@ -15,6 +15,7 @@ class FitObserver {
  public:
   virtual ~FitObserver() = default;
 
+  virtual void progressed(std::uint32_t fit, FitUpdate update, Effects& effects) = 0;
   virtual void checkpointed(std::uint32_t fit,
                             std::vector<Blob> checkpoint,
                             TimePoint now,

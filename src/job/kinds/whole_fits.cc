@@ -1,6 +1,7 @@
 // The part of running_fits.h that runs each fit as one task.
 #include <algorithm>
 #include <map>
+#include <utility>
 
 #include <fmt/core.h>
 
@@ -62,7 +63,13 @@ class WholeFits final : public RunningFits {
   void handle(Event event, TimePoint now, Effects& effects) override {
     const Overload handler = {
         [&](TaskFinished& task) {
-          tasks_.at(task.key).result = {std::move(task.result.output), std::move(task.report)};
+          FitTask& finished = tasks_.at(task.key);
+          finished.progress = std::move(task.result.progress);
+          finished.result = {std::move(task.result.output), std::move(task.report)};
+          deliver(task.key, effects);
+        },
+        [&](TaskProgressed& task) {
+          tasks_.at(task.key).progress = std::move(task.progress);
           deliver(task.key, effects);
         },
         [&](TaskCheckpointed& task) {
@@ -86,7 +93,8 @@ class WholeFits final : public RunningFits {
  private:
   struct FitTask {
     ml::FitSpec spec;
-    std::optional<std::uint32_t> fit{};  // Unset while the task is speculative.
+    std::optional<std::uint32_t> fit{};         // Unset while the task is speculative.
+    std::optional<ml::FitProgress> progress{};  // Until it is delivered.
     std::optional<SavedFit> result{};
   };
 
@@ -94,11 +102,15 @@ class WholeFits final : public RunningFits {
     return std::ranges::find_if(tasks_, [&](const auto& task) { return task.second.spec == spec; });
   }
 
-  /// Passes a task's result on, once the task has both finished and become a fit of the job.
+  /// Passes a task's progress and result on, once the task has become a fit of the job.
   void deliver(TaskKey key, Effects& effects) {
-    if (FitTask task = tasks_.at(key); task.fit && task.result) {
-      tasks_.erase(key);
-      observer_.finished(*task.fit, std::move(*task.result), effects);
+    FitTask& task = tasks_.at(key);
+    if (task.fit && task.progress) {
+      observer_.progressed(*task.fit, {*std::exchange(task.progress, {}), key}, effects);
+    }
+    if (task.fit && task.result) {
+      FitTask ended = std::move(tasks_.extract(key).mapped());
+      observer_.finished(*ended.fit, std::move(*ended.result), effects);
     }
   }
 

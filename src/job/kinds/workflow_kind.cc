@@ -42,6 +42,13 @@ class WorkflowKind final : public ReadingKind {
     }
   }
 
+  [[nodiscard]] Progress progress() const override {
+    Progress work = ReadingKind::progress();
+    work.tasks = open_.empty() ? 0 : step_tasks_;
+    work.tasks_done = work.tasks - static_cast<std::uint32_t>(open_.size());
+    return work;
+  }
+
   [[nodiscard]] std::string task_name(TaskKey key) const override {
     return fmt::format("task {} of the stage '{}'", key.shard + 1, stage_);
   }
@@ -81,6 +88,7 @@ class WorkflowKind final : public ReadingKind {
     for (const auto& [key, output] : step.commit.outputs) {
       outputs_[key] = output.ref;
     }
+    step_tasks_ = static_cast<std::uint32_t>(step.tasks.size());
     for (Task& task : step.tasks) {
       open_[task.key] = step.counts_rows ? task.rows : 0;
       stage_ = task.input.stage;
@@ -115,6 +123,7 @@ class WorkflowKind final : public ReadingKind {
   const std::shared_ptr<Preparer> preparer_;
   std::map<std::uint64_t, BlobRef> outputs_;
   std::map<TaskKey, std::uint64_t> open_;  // The rows to count for each task that is not durable.
+  std::uint32_t step_tasks_ = 0;
   std::string stage_;
 };
 

@@ -34,7 +34,8 @@ struct FitControl {
 
 struct FitResult {
   /// Non-empty if the fit yielded: its weights, optimiser state, position, early-stopping state and
-  /// curve, followed by a checksum. It does not depend on the CPU or the thread count.
+  /// curve, followed by a checksum. Apart from the times in a TrainingLog, it does not depend on
+  /// the CPU or the thread count.
   std::string checkpoint;
   /// Valid unless the fit yielded. `delta` is an encoded FitRecord, and `epochs` and `loss`
   /// describe the epoch that was kept. A cancelled fit returns its best epoch so far; `delta` is

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/fields.h"
+#include "ml/ensemble/training_log.h"
 
 namespace gradmill::ml {
 
@@ -47,6 +48,7 @@ inline constexpr std::size_t kCurvePointsMax = 512;
 struct FitProgress {
   double fraction = 0;  ///< Completed steps over planned steps. Early stopping may end below 1.
   std::vector<EpochMetrics> curve{};  ///< From the first epoch on, also after resuming.
+  TrainingLog log{};                  ///< Only image networks keep one.
 };
 
 }  // namespace gradmill::ml

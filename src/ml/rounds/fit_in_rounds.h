@@ -37,13 +37,16 @@ class FitInRounds {
   [[nodiscard]] virtual std::vector<Blob> attachments(std::span<const Blob> state,
                                                       std::size_t shard) const = 0;
   /// Computes a shard's answer, which is unspecified after a stop request. It may then also throw
-  /// Error(kCancelled).
+  /// Error(kCancelled). A long round may report the whole fit's fraction as far as this shard has
+  /// come, and the losses of the shard's batches in this round.
   [[nodiscard]] virtual std::string run(const LearnerData& shard,
                                         std::string_view message,
                                         std::span<const Blob> attachments,
                                         const FitControl& control) const = 0;
+  /// `seconds` is the measured time of the round, which may affect only FitProgress::log.
   [[nodiscard]] virtual RoundState merge(std::span<const Blob> state,
-                                         std::span<const std::string_view> answers) const = 0;
+                                         std::span<const std::string_view> answers,
+                                         double seconds) const = 0;
   [[nodiscard]] virtual std::uint64_t answer_bytes_max() const = 0;
 };
 

@@ -328,7 +328,8 @@ class MlpInRounds final : public FitInRounds {
   }
 
   [[nodiscard]] RoundState merge(std::span<const Blob> state,
-                                 std::span<const std::string_view> answers) const override {
+                                 std::span<const std::string_view> answers,
+                                 double /*seconds*/) const override {
     const FlushSubnormals flush;
     return RoundMerge<T>(rule_, state, answers).run();
   }

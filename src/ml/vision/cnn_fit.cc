@@ -5,6 +5,7 @@
 #include "base/binary_codec.h"
 #include "base/checksum.h"
 #include "base/stop.h"
+#include "base/time.h"
 #include "ml/ensemble/byte_archive.h"
 #include "ml/vision/epoch_history.h"
 #include "ml/vision/image_shard.h"
@@ -14,7 +15,7 @@ namespace {
 
 enum class CnnPhase : std::uint8_t { kProbing, kTraining, kValidating, kFinished, kDiverged };
 
-/// With the weights and the optimiser's state, this is a checkpoint.
+/// With the weights, the optimiser's state and the TrainingLog, this is a checkpoint.
 struct CnnFitState {
   CnnPhase phase = CnnPhase::kProbing;
   std::uint32_t epochs_done = 0;
@@ -53,10 +54,10 @@ class CnnFit {
     FitResult result;
     do {
       throw_if_stopped(control_.stop);
-      advance(shard, *trainer);
+      timed_advance(shard, *trainer);
       const double within_epoch = static_cast<double>(state_.step) / shard.steps();
-      result.progress = {(state_.epochs_done + within_epoch) / config_.epochs,
-                         state_.history.curve};
+      result.progress = {
+          (state_.epochs_done + within_epoch) / config_.epochs, state_.history.curve, log_};
       if (control_.on_progress) {
         control_.on_progress(result.progress);
       }
@@ -76,15 +77,28 @@ class CnnFit {
     if (control_.wants_partial_result && !state_.best_weights.empty()) {
       result.training = best_result(*control_.open_trainer(config_, control_.threads, {}));
       result.progress.curve = state_.history.curve;
+      result.progress.log = log_;
     }
     result.training.cancelled = true;
     return result;
   }
 
  private:
+  void timed_advance(ImageShard& shard, NetworkTrainer& trainer) {
+    // Epoch 0 is the head on the frozen backbone.
+    const std::uint32_t epoch = state_.epochs_done + (state_.phase == CnnPhase::kTraining ? 1 : 0);
+    const TimePoint start = TimePoint::clock::now();
+    advance(shard, trainer);
+    if (epoch > 0) {
+      log_.add_seconds(epoch - 1, to_seconds(TimePoint::clock::now() - start));
+    }
+  }
+
   void advance(ImageShard& shard, NetworkTrainer& trainer) {
     if (state_.phase == CnnPhase::kTraining) {
-      state_.totals.add(shard.train(state_.epochs_done, state_.step++, 1));
+      const TrainingTotals batch = shard.train(state_.epochs_done, state_.step++, 1);
+      state_.totals.add(batch);
+      log_.add_loss(state_.epochs_done * shard.steps() + state_.step, batch.loss / batch.images);
       if (!std::isfinite(state_.totals.loss)) {
         state_.phase = CnnPhase::kDiverged;
       } else if (state_.step == shard.steps()) {
@@ -126,6 +140,7 @@ class CnnFit {
     writer.write(state_);
     writer.write(trainer.weights());
     writer.write(trainer.optimizer_state());
+    writer.write(log_);
     writer.write(checksum(writer.bytes));
     return std::move(writer.bytes);
   }
@@ -136,11 +151,15 @@ class CnnFit {
     reader.read(state_);
     trainer.load_weights(reader.take(reader.next<std::uint64_t>()));
     trainer.load_optimizer_state(reader.take(reader.next<std::uint64_t>()));
+    if (reader.rest.size() > sizeof(std::uint64_t)) {  // In version 0.3, the checksum follows.
+      reader.read(log_);
+    }
   }
 
   const CnnConfig& config_;
   const FitControl& control_;
   CnnFitState state_;
+  TrainingLog log_;
 };
 
 }  // namespace

@@ -46,7 +46,8 @@ class CnnLearner final : public Learner {
         (config_.is_pretrained() ? kProbeRowsMax : 0) * (config_.features() + 2ULL) * sizeof(float);
     return {config_.flop_per_image() * static_cast<double>(rows) * config_.epochs,
             weights / sizeof(float),
-            weights + std::max(features, 3 * weights) + 2 * held_out_bytes_max(config_.classes)};
+            weights + std::max(features, 3 * weights) + 2 * held_out_bytes_max(config_.classes) +
+                kTrainingLogBytesMax};
   }
 
   [[nodiscard]] LearnerData prepare(const BorrowedShard& shard) const override {

@@ -56,18 +56,30 @@ struct CnnMessage {
 struct CnnReport {
   HeldOut held_out{};
   TrainingTotals totals{};
+  std::uint32_t batches_before = 0;  // The shard's batches in all earlier rounds.
+  std::vector<double> losses{};      // Of each batch, per image.
 };
 
 struct CnnRoundsState {
   EpochHistory history{};
   TrainingTotals totals{};  // Of the epoch that has not been validated.
+  TrainingLog log{};
+
+  [[nodiscard]] static CnnRoundsState decode(std::string_view bytes) {
+    BinaryReader reader = {bytes};
+    CnnRoundsState state = {reader.next<EpochHistory>(), reader.next<TrainingTotals>()};
+    if (!reader.rest.empty()) {  // Version 0.3 kept no log.
+      reader.read(state.log);
+    }
+    return state;
+  }
 };
 
 auto as_tuple(MaybeConst<CnnReport> auto& report) {
-  return std::tie(report.held_out, report.totals);
+  return std::tie(report.held_out, report.totals, report.batches_before, report.losses);
 }
 auto as_tuple(MaybeConst<CnnRoundsState> auto& state) {
-  return std::tie(state.history, state.totals);
+  return std::tie(state.history, state.totals, state.log);
 }
 
 /// The indices of RoundState::blobs. The best weights are an earlier message.
@@ -106,10 +118,8 @@ class CnnRounds final : public FitInRounds {
 
   [[nodiscard]] RoundState start(const FitRequest& request,
                                  std::span<const std::uint64_t> shard_rows) const override {
-    const double flop = kRoundFlopPerByte * static_cast<double>(config_.weight_bytes_max());
-    const double rows =
-        std::max(kRoundStepsMin * config_.batch_size, flop / config_.flop_per_image());
-    const double rounds = std::max(1.0, static_cast<double>(std::ranges::min(shard_rows)) / rows);
+    const double rounds =
+        std::max(1.0, static_cast<double>(std::ranges::min(shard_rows)) / round_rows_min());
     const CnnMessage message = {{.shards = static_cast<std::uint32_t>(shard_rows.size()),
                                  .rounds_per_epoch = static_cast<std::uint32_t>(rounds)},
                                 request.start};
@@ -139,7 +149,7 @@ class CnnRounds final : public FitInRounds {
     }
     trainer->load_weights(message.weights);
     if (request == CnnRequest::kTrain) {
-      return train(message, shard, *trainer);
+      return train(message, shard, *trainer, control);
     }
     Examples features;
     while (shard.extract_features(features)) {
@@ -148,7 +158,8 @@ class CnnRounds final : public FitInRounds {
   }
 
   [[nodiscard]] RoundState merge(std::span<const Blob> state,
-                                 std::span<const std::string_view> answers) const override {
+                                 std::span<const std::string_view> answers,
+                                 double seconds) const override {
     BinaryReader::require(state.size() > kCnnBest);
     CnnMessage message = CnnMessage::decode(*state[kCnnMessage].bytes);
     if (message.at.request == CnnRequest::kFeatures) {
@@ -162,20 +173,27 @@ class CnnRounds final : public FitInRounds {
       return before_training({message.at, answers.front()});
     }
     if (message.at.request == CnnRequest::kTrain) {
-      return average(state, message, answers);
+      return average(state, message, answers, seconds);
     }
-    const EpochHistory history = decode_binary<CnnRoundsState>(*state[kCnnState].bytes).history;
+    const CnnRoundsState last = CnnRoundsState::decode(*state[kCnnState].bytes);
     const CnnParameters exported = CnnParameters::decode(answers.front());
-    return {.progress = {1, history.curve},
-            .result = history.result(config_, exported.head, exported.backbone)};
+    return {.progress = {1, last.history.curve, last.log},
+            .result = last.history.result(config_, exported.head, exported.backbone)};
   }
 
   [[nodiscard]] std::uint64_t answer_bytes_max() const override {
     return config_.weight_bytes_max() + held_out_bytes_max(config_.classes) +
-           kProbeRowsMax * (config_.features() + 2ULL) * sizeof(float);
+           kProbeRowsMax * (config_.features() + 2ULL) * sizeof(float) +
+           static_cast<std::uint64_t>(2 * round_rows_min()) * sizeof(double);
   }
 
  private:
+  /// A round has up to twice as many rows of each shard, and fewer only if they are a whole epoch.
+  [[nodiscard]] double round_rows_min() const {
+    const double flop = kRoundFlopPerByte * static_cast<double>(config_.weight_bytes_max());
+    return std::max(kRoundStepsMin * config_.batch_size, flop / config_.flop_per_image());
+  }
+
   [[nodiscard]] static RoundState before_training(const CnnMessage& message) {
     return {{new_blob(message.encode()),
              new_blob(encode_binary(CnnRoundsState())),
@@ -210,7 +228,8 @@ class CnnRounds final : public FitInRounds {
 
   [[nodiscard]] std::string train(const CnnMessage& message,
                                   ImageShard& shard,
-                                  NetworkTrainer& trainer) const {
+                                  NetworkTrainer& trainer,
+                                  const FitControl& control) const {
     const CnnMessage::Position& at = message.at;
     CnnReport report;
     while (validates(at) && shard.predict_held_out(report.held_out)) {
@@ -224,15 +243,26 @@ class CnnRounds final : public FitInRounds {
     const std::uint32_t first = first_step(at.part());
     const std::uint32_t count = first_step(at.part() + 1) - first;
     const double warm_up = std::min(kRestartWarmUpSteps, 1 + count / kRestartWarmUpSteps);
+    report.batches_before = at.epochs_done() * shard.steps() + first;
+    FitProgress progress;
     for (std::uint32_t n = 0; n < count && std::isfinite(report.totals.loss); ++n) {
-      report.totals.add(shard.train(at.epochs_done(), first + n, std::min(1.0, (n + 1) / warm_up)));
+      const TrainingTotals batch =
+          shard.train(at.epochs_done(), first + n, std::min(1.0, (n + 1) / warm_up));
+      report.totals.add(batch);
+      report.losses.push_back(batch.loss / batch.images);
+      if (control.on_progress) {
+        progress.fraction = (at.round + (n + 1.0) / count) / at.rounds_per_epoch / config_.epochs;
+        progress.log.add_loss(report.batches_before + n + 1, report.losses.back());
+        control.on_progress(progress);
+      }
     }
     std::string answer = encode_binary(report);
     append_difference(tensor_data(trainer.weights()), tensor_data(message.weights), answer);
     return answer;
   }
 
-  /// Joins the reports in `answers`, and lists their weight updates in `deltas`.
+  /// Joins the reports in `answers`, and lists their weight updates in `deltas`. The losses are
+  /// those of the first shard's batches, each averaged with the other shards' batch of that step.
   [[nodiscard]] static CnnReport pool(std::span<const std::string_view> answers,
                                       std::vector<WeightedDelta>& deltas) {
     CnnReport all;
@@ -244,6 +274,14 @@ class CnnRounds final : public FitInRounds {
       }
       all.held_out.append(report.held_out);
       all.totals.add(report.totals);
+      if (deltas.empty()) {
+        all.batches_before = report.batches_before;
+        all.losses = report.losses;
+      }
+      for (std::size_t n = 0; n < std::min(all.losses.size(), report.losses.size()); ++n) {
+        all.losses[n] +=
+            (report.losses[n] - all.losses[n]) / static_cast<double>(deltas.size() + 1);
+      }
       deltas.push_back({reader.rest, 1});  // The shards have equal sizes.
     }
     return all;
@@ -251,10 +289,11 @@ class CnnRounds final : public FitInRounds {
 
   [[nodiscard]] RoundState average(std::span<const Blob> blobs,
                                    const CnnMessage& message,
-                                   std::span<const std::string_view> answers) const {
+                                   std::span<const std::string_view> answers,
+                                   double seconds) const {
     std::vector<WeightedDelta> deltas;
     const CnnReport report = pool(answers, deltas);
-    auto state = decode_binary<CnnRoundsState>(*blobs[kCnnState].bytes);
+    CnnRoundsState state = CnnRoundsState::decode(*blobs[kCnnState].bytes);
     CnnMessage::Position at = message.at;
     const EpochVerdict verdict =
         validates(at)
@@ -265,11 +304,15 @@ class CnnRounds final : public FitInRounds {
       return {.result = TrainingResult{.delta = "", .diverged = true}};
     }
     state.totals.add(report.totals);
+    state.log.add_seconds(std::min(at.epochs_done(), config_.epochs - 1), seconds);
+    for (std::uint32_t batch = report.batches_before; const double loss : report.losses) {
+      state.log.add_loss(++batch, loss);
+    }
     const Blob& best = blobs[verdict == EpochVerdict::kBest ? kCnnMessage : kCnnBest];
     if (at.epochs_done() == config_.epochs) {
       at.request = CnnRequest::kExport;
       return {{new_blob(CnnMessage{at}.encode()), new_blob(encode_binary(state)), best, best},
-              {1, state.history.curve}};
+              {1, state.history.curve, state.log}};
     }
     const std::string_view before = tensor_data(message.weights);
     for (const WeightedDelta& update : deltas) {
@@ -283,7 +326,8 @@ class CnnRounds final : public FitInRounds {
                        server_step(before, deltas, Precision::kFloat, {}, at.round, stateless);
     return {{new_blob(std::move(next)), new_blob(encode_binary(state)), best},
             {static_cast<double>(at.round) / at.rounds_per_epoch / config_.epochs,
-             state.history.curve}};
+             state.history.curve,
+             state.log}};
   }
 
   const CnnConfig config_;

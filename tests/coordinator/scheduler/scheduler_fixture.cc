@@ -44,9 +44,14 @@ class TestKind final : public job::Kind {
       next_round(effects);
     } else if (const auto* const finished = std::get_if<job::TaskFinished>(&event)) {
       report_.tasks.push_back(finished->report);
+      if (plan_.operation == Operation::kFit) {
+        effects.fits[finished->key.shard] = {{1}};
+      }
       if (report_.tasks.size() == plan_.tasks) {
         effects.timer = now + plan_.gap;
       }
+    } else if (const auto* const running = std::get_if<job::TaskProgressed>(&event)) {
+      effects.fits[running->key.shard] = {running->progress, running->key};
     } else if (std::holds_alternative<job::TimerExpired>(event)) {
       report_.round = ++summary_.round;
       effects.commits.push_back({.summary = summary_, .report = std::exchange(report_, {})});
@@ -56,7 +61,10 @@ class TestKind final : public job::Kind {
     }
   }
 
-  [[nodiscard]] job::Progress progress() const override { return {summary_.round + 1}; }
+  [[nodiscard]] job::Progress progress() const override {
+    return {.round = summary_.round + 1,
+            .fraction = job::fraction_of(summary_.round, plan_.rounds)};
+  }
   [[nodiscard]] std::string task_name(TaskKey key) const override {
     return fmt::format("task {}", key.shard);
   }

@@ -232,7 +232,7 @@ TEST_F(Preemption, ARemovedNodeHandsOverItsFit) {
 using TimeLeft = SchedulerFixture;
 
 TEST_F(TimeLeft, IgnoresTheTimeOfAPause) {
-  const auto left = [&] { return scheduler_->activity(job("job"), now_).seconds_left; };
+  const auto left = [&] { return job("job").progress().seconds_left; };
   start(1);
   StoredJob stored = define("job", {.rounds = 100, .task_time = 1s});
   stored.durable.summary.rounds = 100;
@@ -246,6 +246,21 @@ TEST_F(TimeLeft, IgnoresTheTimeOfAPause) {
   control("job", JobCommand::kResume);
   run_for(20100ms);
   EXPECT_NEAR(left().value_or(0), 60, 1);
+}
+
+TEST_F(TimeLeft, IgnoresTheWaitForAJobOfHigherPriority) {
+  const auto left = [&] { return job("job").progress().seconds_left; };
+  start(1);
+  submit("job", {.rounds = 100, .task_time = 1s});
+  run_for(20100ms);
+  const StoredJob urgent = define("urgent", {.task_time = 15s});
+  perform(scheduler_->submit(
+      {"urgent", urgent.definition, {.priority = {.level = 1}}, {urgent.durable.summary}}, now_));
+  run_for(14s);
+  EXPECT_FALSE(left());
+  finish("urgent");
+  run_for(9100ms);
+  EXPECT_NEAR(left().value_or(0), 70, 2);
 }
 
 }  // namespace

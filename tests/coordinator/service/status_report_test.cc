@@ -9,7 +9,6 @@
 #include <thrift/protocol/TBinaryProtocol.h>
 #include <thrift/transport/TTransportUtils.h>
 
-#include "coordinator/scheduler/job_progress.h"
 #include "ml/mlp/mlp_learner.h"
 #include "protocol/specification_check.h"
 
@@ -82,13 +81,11 @@ class StatusReport : public testing::Test {
 
   [[nodiscard]] wire::JobStatus status(bool with_curves = false) const {
     wire::ResponseBudget budget;
-    JobActivity activity = activity_;
-    activity.fraction = sched::fraction_done(job_);
-    return report_status(job_, activity, {}, with_curves, budget);
+    return report_status(job_, activity_, {}, with_curves, budget);
   }
 
   std::shared_ptr<JobSpecification> specification_ = std::make_shared<JobSpecification>();
-  sched::JobEntry job_;
+  Job job_;
   JobActivity activity_;
 };
 
@@ -107,16 +104,15 @@ TEST_F(StatusReport, ProgressCountsPredictedRows) {
 TEST_F(StatusReport, IncludesUnfinishedFits) {
   specification_->plan.emplace<EnsemblePlan>().portfolio.candidates = {
       std::make_shared<const ml::MlpLearner>(ml::TrainingConfig{.topology = {{2, 2, 2}}})};
-  activity_.fits = {{{1, 1}, "node:1", {0.5, {{1, 0.9, 0.4}, {2, 0.7, 0.3}}}}, {{1, 2}, "", {1}}};
-  for (const FitActivity& fit : activity_.fits) {
-    job_.fits[fit.key] = fit.progress;
-  }
+  activity_.fits = {{1, "node:1", {0.5, {{1, 0.9, 0.4}, {2, 0.7, 0.3}}, {{{1, 1, 0.9}}, {3}}}},
+                    {2, "", {1}}};
   const wire::JobStatus brief = status();
-  EXPECT_DOUBLE_EQ(brief.progress, 2.5 / 4);
   EXPECT_EQ(brief.fits.at(0).fit, 2);
   EXPECT_THAT(brief.fits.at(0).curve,
               testing::ElementsAre(testing::Field(&wire::EpochMetrics::epoch, 2)));
   EXPECT_EQ(status(true).fits.at(0).curve.size(), 2U);
+  EXPECT_FALSE(brief.fits.at(0).__isset.training_log);
+  EXPECT_EQ(status(true).fits.at(0).training_log.losses.size(), 1U);
 }
 
 }  // namespace

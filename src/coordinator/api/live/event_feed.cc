@@ -40,6 +40,7 @@ bool has_changed(const wire::JobSummary& before, const wire::JobSummary& now) {
   wire::JobSummary aged = before;
   aged.queries_per_second = now.queries_per_second;
   aged.rows_per_second = now.rows_per_second;
+  aged.work_per_second = now.work_per_second;
   aged.seconds_left = now.seconds_left;
   return aged != now;
 }
