@@ -11,7 +11,7 @@ import { Badge, Card, KeyValues, Collapsible, Pager, Table, Title, ErrorMessage,
 import { Chart } from "../parts/chart";
 import { JobItems, MisclassifiedImages } from "../parts/job_items";
 import { Leaderboard } from "../parts/leaderboard";
-import { LearningCurves } from "../parts/learning_curves";
+import { LearningCurves, TrainingLog } from "../parts/learning_curves";
 import { Percentiles, Progress, rateText, timeText } from "../parts/progress";
 import { PROMOTION_RULE, usePromotion } from "../parts/promotion";
 import { Quality } from "../parts/quality";
@@ -125,7 +125,13 @@ function DataWarnings({ job }: Props) {
 
 function Curves({ job }: Props) {
   const metric = curveMetric(job);
-  if (hasFits(job)) return <LearningCurves job={job} metric={metric} />;
+  if (hasFits(job))
+    return (
+      <>
+        <TrainingLog job={job} />
+        <LearningCurves job={job} metric={metric} />
+      </>
+    );
   return (
     <div class="pair">
       <Card title={`Validation ${metricName(metric)}`} hint="Measured on the validation set.">

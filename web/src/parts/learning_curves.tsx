@@ -1,13 +1,46 @@
-// Training loss and validation score by epoch, with the fits of a job overlaid.
+// Training loss and validation score by epoch, with the fits of a job overlaid, and an image network's loss by batch.
 import { useState } from "preact/hooks";
 import type { Api } from "../api/client";
 import { byEpoch, fitsOf, leadingCurve, type Measure } from "../curves";
 import { metricName, metricValue } from "../metrics";
+import { duration } from "../text";
 import { Card, Select } from "./basics";
-import { Chart } from "./chart";
+import { Chart, type Point } from "./chart";
 import { candidateName } from "./leaderboard";
 
 const BACKGROUND_FITS_MAX = 40;
+
+/** Shows what an image network records from its first batch on. `job` must include task reports. */
+export function TrainingLog({ job }: { job: Api["JobStatus"] }) {
+  const fit = job.finished[0]?.tasks[0] ?? job.fits[0];
+  if (!fit?.training_log) return null;
+  const { losses, epoch_seconds } = fit.training_log;
+  // The last entry may belong to an epoch that is still running.
+  const times = epoch_seconds
+    .slice(0, fit.curve.length)
+    .flatMap((seconds, n): Point[] => (seconds > 0 ? [[n + 1, seconds]] : []));
+  return (
+    <div class="pair">
+      <Card title="Training loss by batch" hint="In a long job, each point is the mean of several batches.">
+        <Chart
+          kind="steps"
+          x="batch"
+          y={metricName("training_loss")}
+          series={[{ name: "training", points: losses.map(({ batch, loss }) => [batch, loss]) }]}
+          format={(value) => metricValue("training_loss", value)}
+        />
+      </Card>
+      {times.length > 0 && (
+        <Card
+          title="Time per epoch"
+          hint={`${job.seconds_per_epoch == null ? "" : `${duration(job.seconds_per_epoch)} on average. `}Includes validation, but not start-up or waiting.`}
+        >
+          <Chart kind="steps" x="epoch" y="time" series={[{ name: "duration", points: times }]} format={duration} />
+        </Card>
+      )}
+    </div>
+  );
+}
 
 /** Compares one image network on its training and validation images. */
 function NetworkCurves({

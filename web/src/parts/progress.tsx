@@ -5,86 +5,40 @@ import { KeyValues, Table } from "./basics";
 
 type Job = Pick<
   Api["JobSummary"],
-  | "job_id"
-  | "kind"
   | "state"
-  | "prediction"
-  | "round"
-  | "rounds"
-  | "seconds"
   | "stage"
-  | "items"
-  | "items_done"
   | "progress"
-  | "submitted"
+  | "work_unit"
+  | "work_done"
+  | "work_total"
+  | "work_per_second"
+  | "seconds"
+  | "seconds_left"
 >;
 
-const isEmbedding = (job: Job) => job.stage === "embedding";
-export const stepOf = (job: Job) =>
-  isEmbedding(job) ? "embedding" : ({ prediction: "row", training: "round" }[job.kind] ?? "fit");
-const countsOf = (job: Job) =>
-  job.prediction
-    ? [job.prediction.rows_done, job.prediction.rows]
-    : isEmbedding(job)
-      ? [job.items_done, job.items]
-      : [job.round, job.rounds];
+export const rateText = (job: Job) =>
+  job.work_per_second == null ? "–" : `${number(job.work_per_second, 2)} ${job.work_unit}/s`;
 
-// By job. Progress can fall, because speculative or lost work is discarded, but the bar must not.
-const furthest = new Map<string, number>();
-
-/** Returns the finished work and its total. The number of fits is only a bound, so they count as a fraction. */
-function workOf(job: Job) {
-  if (stepOf(job) !== "fit") return countsOf(job);
-  const key = `${job.job_id} ${job.submitted}`;
-  furthest.set(key, Math.max(job.progress, furthest.get(key) ?? 0));
-  return [furthest.get(key)!, 1];
-}
-
-// Progress samples by job ID. A rate based on submission time would include paused and queued time.
-const seen = new Map<string, { at: number; done: number }[]>();
-
-function rateOf(job: Job): number | undefined {
-  const [done] = workOf(job);
-  if (job.state !== "running") {
-    seen.delete(job.job_id);
-    return job.seconds ? done / job.seconds : undefined;
-  }
-  const marks = (seen.get(job.job_id) ?? []).filter((mark) => mark.done <= done).slice(-40);
-  if (marks.at(-1)?.done !== done) marks.push({ at: performance.now() / 1000, done });
-  seen.set(job.job_id, marks);
-  return marks.length > 1 ? (done - marks[0].done) / (marks.at(-1)!.at - marks[0].at) : undefined;
-}
-
-export function rateText(job: Job) {
-  const rate = rateOf(job);
-  return rate && stepOf(job) !== "fit" ? `${number(rate, 2)} ${stepOf(job)}s/s` : "–";
-}
-
-export function timeText(job: Job) {
-  const [done, all] = workOf(job);
-  const rate = rateOf(job);
-  return job.seconds != null
+export const timeText = (job: Job) =>
+  job.seconds != null
     ? `took ${duration(job.seconds)}`
-    : rate
-      ? `${duration(Math.max(1, Math.round((all - done) / rate)))} left`
+    : job.seconds_left != null
+      ? `${duration(Math.max(1, Math.round(job.seconds_left)))} left`
       : "–";
-}
 
+/** Displays the progress that the job reports. */
 export function Progress({ job }: { job: Job }) {
-  if (job.stage === "reading" || job.stage === "encoding")
-    return (
-      <span class="progress">
-        <progress key="unknown" aria-label="Progress" {...(job.state !== "running" && { value: 0 })} />
-        {job.stage} the data
-      </span>
-    );
-  const [done, all] = workOf(job);
+  const unit = job.work_total === 1 ? job.work_unit.replace(/s$/, "") : job.work_unit;
+  const counts = unit && `${number(job.work_done)} of ${number(job.work_total)} ${unit}`;
+  const isPreparing = job.stage === "reading" || job.stage === "encoding";
   return (
     <span class="progress">
-      <progress aria-label="Progress" value={done} max={all} />
-      {stepOf(job) === "fit"
-        ? percent(done)
-        : `${number(done)} of ${number(all)} ${stepOf(job)}${all === 1 ? "" : "s"}`}
+      {isPreparing && job.state === "running" && job.progress === 0 ? (
+        <progress key="unknown" aria-label="Progress" />
+      ) : (
+        <progress aria-label="Progress" value={job.progress} />
+      )}
+      {isPreparing ? `${job.stage} the data${counts && `, ${counts}`}` : counts || percent(job.progress)}
     </span>
   );
 }
