@@ -220,7 +220,7 @@ Signature Signature::of(const formats::ModelFile& model, const std::string& name
     signature.backbone = model.backbone->info;
     signature.text_columns = model.backbone->text_columns;
     if (signature.text_columns.empty()) {
-      signature.encoder = table::Encoder::plain(1, targets);
+      signature.encoder = table::Encoder::plain(0, targets);  // An item has no feature columns.
       signature.training = TrainingProfile::from_text(profile, signature);
       return signature;
     }

@@ -234,6 +234,7 @@ class Serve(Case):
     def test_pretrained_networks_run_in_confined_workers(self):
         self.enable_pretrained()
         self.serve(model="text")
+        self.assertIn("label", self.predict({"text": "good"})[0])
         self.try_examples()
         server = self.serve(model="image")
         self.try_examples()
