@@ -3,6 +3,7 @@
 import io
 import json
 import urllib.request
+import zlib
 
 import numpy as np
 import pandas as pd
@@ -97,13 +98,19 @@ def test_even_noise_or_few_rows_give_one_width(rows, sea_noise):
     assert np.ptp(upper - lower) < 1e-9
 
 
+def edit_model_file(file, old, new):
+    """Replace some bytes and renew the checksum, so that the edit reaches the parser."""
+    start, key, rest = file.read_bytes().replace(old, new).partition(b'"checksum":"')
+    file.write_bytes(start + key + b"%08x" % zlib.crc32(rest[8:]) + rest[8:])
+
+
 @pytest.mark.parametrize(
     ("old", "new"), [(b'columns\\":[1,0]', b'columns\\":[2,0]'), (b"powers", b"towers")]
 )
 def test_a_malformed_difficulty_model_is_refused(cluster, old, new):
     train_locally(cluster, ENSEMBLE)
     file = cluster.directory / "local.safetensors"
-    file.write_bytes(file.read_bytes().replace(old, new))
+    edit_model_file(file, old, new)
     with pytest.raises(ValueError, match="difficulty is malformed"):
         gradmill.load(file)
 
@@ -151,7 +158,7 @@ def test_each_target_has_its_own_intervals():
 def test_a_model_without_usable_residuals_is_refused(cluster, old, new, message):
     train_locally(cluster, ROUNDS)
     file = cluster.directory / "local.safetensors"
-    file.write_bytes(file.read_bytes().replace(old, new))
+    edit_model_file(file, old, new)
     with pytest.raises(ValueError, match=message):
         gradmill.load(file).predict_interval(sales(5)[["area"]])
 

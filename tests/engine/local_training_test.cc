@@ -88,6 +88,7 @@ TEST(LocalTraining, AnEnsembleRoundTripsThroughEachFormat) {
   std::string bytes = file_bytes(model);
   EXPECT_EQ(file_bytes(formats::decode_model(bytes, "m")), bytes);
   EXPECT_EQ(file_bytes(formats::decode_npz(formats::encode_npz(model), "m")), bytes);
+  bytes = unchecked_file_bytes(model);
   bytes.replace(bytes.find("members.3.layers.1.bias"), 9, "members.4");
   EXPECT_THAT([&] { return formats::decode_model(bytes, "m"); },
               ThrowsMessage<Error>(HasSubstr("belongs to none of its 4 members")));

@@ -262,7 +262,8 @@ TEST(LocalTraining, HangupSavesThePartialModelUnlessItIsIgnored) {
   EXPECT_NE(client.err().find("contains the model after"), std::string::npos) << client.err();
 
   Process detached(with({"/usr/bin/nohup"}, train), directory.path());
-  ASSERT_TRUE(detached.wait_for_output("/10000, accuracy", std::chrono::seconds(60))) << detached.err();
+  ASSERT_TRUE(detached.wait_for_output("/10000, accuracy", std::chrono::seconds(60)))
+      << detached.err();
   detached.signal(SIGHUP);
   EXPECT_EQ(detached.wait(std::chrono::milliseconds(500)), -1) << detached.err();
 }

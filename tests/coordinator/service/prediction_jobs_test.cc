@@ -161,9 +161,9 @@ TEST_F(PredictionJobs, DoNotCountTowardsANewModelOfTheSameName) {
   start_coordinator("load-balancing", {});
   predict("p");
   coordinator_->models().delete_model("letters");
-  std::string other(*file_.bytes);
-  other[other.size() - sizeof(float)] ^= 1;
-  const Blob file = make_blob(other);
+  formats::ModelFile other = formats::decode_model(file_.bytes, "letters");
+  other.metadata["note"] = "another file";
+  const Blob file = make_blob(formats::file_bytes(other));
   coordinator_->blobs().put(file);
   ASSERT_EQ(coordinator_->models().import_version("letters", file.ref).version, 2U);
   start_coordinator("load-balancing", {{"node", 1}});
