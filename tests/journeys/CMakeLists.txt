@@ -14,6 +14,7 @@ file(GLOB guides CONFIGURE_DEPENDS RELATIVE "${PROJECT_SOURCE_DIR}" "${PROJECT_S
 foreach(page IN ITEMS README.md docs/tutorial.md ${guides})
   cmake_path(GET page STEM name)
   gradmill_journey(page.${name} "documentation_test.py::test_page[${page}]")
+  set_tests_properties(journeys.page.${name} PROPERTIES SKIP_REGULAR_EXPRESSION "\n1 skipped in ")
 endforeach()
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS training_test.py)
 file(STRINGS training_test.py kinds REGEX "^    \"[a-z-]+\": Kind")

@@ -14,7 +14,7 @@ INSTALLING_PAGES = "README.md", "docs/tutorial.md", "docs/how-to/install.md"
 @pytest.mark.parametrize("name", PAGES)
 def test_page(request, name):
     if all(block.marker for block in read_blocks(name)):
-        return
+        pytest.skip("the page has no block to run")
     guides.follow(name, request.getfixturevalue("newcomer" if name in INSTALLING_PAGES else "user"))
 
 
