@@ -15,7 +15,10 @@ describe("a served model", () => {
     ui.cluster.run(["train", "fruit.csv", "--preset", "fast", "--local"]);
     ui.cluster.url = `http://${(await ui.cluster.serve("fruit", "--local", "--token-file", "token")).address}`;
     await ui.startBrowser();
-    for (const [token, result] of Object.entries({ wrong: /the token is incorrect/i, open_sesame_1001_nights: "fruit, version 1" })) {
+    for (const [token, result] of Object.entries({
+      wrong: /the token is incorrect/i,
+      open_sesame_1001_nights: "fruit, version 1",
+    })) {
       await ui.page.getByLabel("Token", { exact: true }).fill(token);
       await ui.press("Continue");
       await ui.see(result);

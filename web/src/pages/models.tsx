@@ -153,7 +153,7 @@ function Usage({ version }: { version: string }) {
           <h3>Python</h3>
           <Code text={python.join("\n")} />
           <h3>A server of its own, which follows promotions</h3>
-          <Code text={`gradmill serve '${data.model.replaceAll("'", "'\\''")}'`} />
+          <Code text={`gradmill serve '${data.model.replaceAll("'", "'\\''")}@champion'`} />
         </>
       )}
     </Card>
