@@ -13,6 +13,7 @@
 #include "client/commands/staging.h"
 #include "client/commands/submission.h"
 #include "client/files/cluster_training.h"
+#include "client/files/model_argument.h"
 #include "client/files/model_download.h"
 #include "client/link/lookups.h"
 #include "client/report/candidate_table.h"
@@ -154,6 +155,15 @@ class TrainCommand {
       check_network_format(backbone.info.input);
       return backbone;
     };
+    if (request_.is_local) {
+      all.initial_model = [this](const std::string& name) {
+        const std::string path = resolve_model_file(name, /*is_local=*/true, link_).value();
+        if (path != name) {
+          console_.print_line("continuing from " + path);
+        }
+        return engine::local_initial_model(path);
+      };
+    }
     all.threads = threads();
     all.check_files = [this](const engine::DataFiles& files) { check_outputs(request_, files); };
     return all;

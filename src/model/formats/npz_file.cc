@@ -176,7 +176,13 @@ ModelFile decode_npz(std::string_view bytes,
                      const ImportOptions& options) {
   StoredModel stored = read_arrays(ZipReader(bytes, kArraysMax, name + ": is not a model:"), name);
   try {
-    return load_stored_model(std::move(stored), options);
+    ModelFile model = load_stored_model(std::move(stored), options);
+    // Users edit the arrays of this format, but not the digest in its metadata.
+    if (const auto digest = model.metadata.find("parameters_sha256");
+        digest != model.metadata.end()) {
+      digest->second = ml::parameters_digest(model.members).hex();
+    }
+    return model;
   } catch (const Error& error) {
     throw not_a_model(name, error);
   }
