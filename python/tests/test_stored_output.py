@@ -62,6 +62,11 @@ def test_every_interface_stores_what_the_cli_would_save(cluster):
     ]
     for job in jobs:
         assert stored(cluster, job).read_text() == (cluster.directory / "expected.csv").read_text()
+        url = f"http://127.0.0.1:{cluster.coordinators[0].http_port}/api/v1/jobs/{job}/output"
+        with build_opener(ProxyHandler({})).open(url, timeout=60) as response:
+            assert response.read() == (cluster.directory / "expected.csv").read_bytes()
+        cluster.text(f"job output {job} --output fetched.csv")
+        assert (cluster.directory / "fetched.csv").read_text() == stored(cluster, job).read_text()
 
     cluster.text("file rm parts/README.md")
     assert cluster.json("gc")["jobs"] == [], "no job has read that file"
@@ -97,6 +102,7 @@ def test_images_keep_their_names(cluster):
     ("fields", "message"),
     [
         ({"output": "p.csv"}, "store:NAME"),
+        ({"data_id": "store:parts/"}, "tables also need 'output'"),
         ({"output": "store:p.csv@2"}, "omit @2"),
         ({"output": "store:p.txt"}, "use .csv or .parquet"),
         ({"output": "store:p.csv", "interval": 0.9}, "regression model"),
@@ -105,6 +111,6 @@ def test_images_keep_their_names(cluster):
 )
 def test_an_impossible_output_is_refused(cluster, fields, message):
     with pytest.raises(HTTPError) as refusal:
-        post(cluster, data_id="store:parts/t.csv", **fields)
+        post(cluster, **{"data_id": "store:parts/t.csv"} | fields)
     with refusal.value as response:
         assert (response.status, message in json.load(response)["detail"]) == (400, True)

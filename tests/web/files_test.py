@@ -50,7 +50,7 @@ class Files(Case):
             self.finish(self.ok("POST jobs:predict", {**job, "job_id": name, **more})["job_id"])
         collected = self.client("gc", "--keep-jobs", "0")
         self.assertEqual((collected["jobs"][1:], collected["unfetched_jobs"]), (["stored"], 2))
-        self.refused(503, "gradmill job output", "POST jobs:predict", job)
+        self.refused(403, "gradmill job output", "POST jobs:predict", job)
         self.client("job", "output", "first")
         self.finish(self.ok("POST jobs:predict", {**job, "job_id": "third"})["job_id"])
         self.assertEqual(self.client("gc", "--discard-unfetched", "1h")["jobs"], [])

@@ -222,7 +222,7 @@ engine::PredictionFile written_file(const wire::GetJobResponse& job, Coordinator
       *link.get_blob(wire::blob_from(job.output, "the job's output")).bytes);
 }
 
-/// Saves or prints a file that the nodes have written.
+/// Saves or prints a file that a job has written.
 void download_written_file(const engine::PredictionFile& file,
                            const JobOutputRequest& request,
                            CoordinatorClient& link,
@@ -250,7 +250,7 @@ void download_written_file(const engine::PredictionFile& file,
   }
 }
 
-/// Saves the output of a job with a PredictionPlan::source. Returns the exit code.
+/// Saves the file that a job has written. Returns the exit code.
 int save_written_file(const JobOutputRequest& request,
                       const wire::GetJobResponse& job,
                       const ServedModel& model,
@@ -295,7 +295,9 @@ int write_predictions(const JobOutputRequest& request,
                     " when you submit it, or write a local file and upload it with " +
                     program_name() + " file put");
   check_prediction_output(request.output);
-  if (plan.source) {
+  // Writing the rows again would ignore the job's own options. Embeddings have none.
+  if (plan.source ||
+      (job.__isset.output && job.status.prediction.output.find(".npy@") == std::string::npos)) {
     return save_written_file(request, job, model, link, console);
   }
   std::string file;

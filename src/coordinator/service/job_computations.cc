@@ -30,6 +30,13 @@ constexpr unsigned kDataThreads = 4;
 constexpr std::chrono::milliseconds kComputeRetryDelay{100};
 constexpr std::chrono::milliseconds kComputeRetryDelayMax{1000};
 
+void log_failed_computation(const std::string& job, const std::exception& error) {
+  log_event({.level = LogLevel::kError,
+             .event = "computation_failed",
+             .fields = {{"job", job}},
+             .message = error.what()});
+}
+
 }  // namespace
 
 /// Replaces boost::asio::thread_pool, whose constructor deadlocks if a thread cannot be started.
@@ -83,10 +90,7 @@ void JobComputations::run(const Compute& action, const std::stop_token& token) {
   } catch (const std::exception& error) {
     const std::string why = message_for_peers();
     report(token, [&](TimePoint now) {
-      log_event({.level = LogLevel::kError,
-                 .event = "computation_failed",
-                 .fields = {{"job", action.job}},
-                 .message = error.what()});
+      log_failed_computation(action.job, error);
       return scheduler_->computation_failed(action.run, why, now);
     });
   }
@@ -126,9 +130,12 @@ void JobComputations::assemble(const Job& job, const std::stop_token& token) try
       return scheduler_->finalized(job.id, now, last);
     });
   });
-} catch (const std::exception&) {
+} catch (const std::exception& error) {
   const EndReason why = {"internal", "the model cannot be assembled: " + message_for_peers()};
-  report(token, [&](TimePoint now) { return scheduler_->fail(job.id, why, now); });
+  report(token, [&](TimePoint now) {
+    log_failed_computation(job.id, error);
+    return scheduler_->fail(job.id, why, now);
+  });
 }
 
 void JobComputations::write_output(const Job& job, const std::stop_token& token) try {
@@ -163,7 +170,10 @@ void JobComputations::write_output(const Job& job, const std::stop_token& token)
       known != nullptr && known->diagnostic().code == "unusable_rows") {
     why = {kInvalidInputReason, encode_diagnostic(known->diagnostic())};
   }
-  report(token, [&](TimePoint now) { return scheduler_->fail(job.id, why, now); });
+  report(token, [&](TimePoint now) {
+    log_failed_computation(job.id, error);
+    return scheduler_->fail(job.id, why, now);
+  });
 }
 
 void JobComputations::attach_result(StateChanged& change) {

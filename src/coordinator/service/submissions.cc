@@ -297,10 +297,12 @@ void Submissions::check_job_limit() const {
   }
   if (const std::size_t jobs = scheduler_->unfetched_jobs(TimePoint::clock::now());
       jobs >= unfetched_max_) {
-    throw Error(ErrorCode::kUnavailable,
-                fmt::format("the coordinator keeps {} results that nobody has fetched, and its "
-                            "--max-unfetched is {}; fetch them with gradmill job output, or delete "
-                            "them with gradmill job delete or gradmill gc --discard-unfetched TIME",
+    // Like an exceeded quota, this lasts until a user acts, so clients must not retry.
+    throw Error(ErrorCode::kNotAllowed,
+                fmt::format("the coordinator keeps {} unfetched results, and its --max-unfetched "
+                            "is {}; fetch them with gradmill job output, delete the jobs whose "
+                            "results were downloaded over HTTP, or run gradmill gc "
+                            "--discard-unfetched TIME",
                             jobs,
                             unfetched_max_));
   }

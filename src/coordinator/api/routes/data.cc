@@ -173,6 +173,8 @@ wire::JobAccepted predict_data(Call& call, const wire::PredictDataRequest& reque
   if (!job) {
     const bool takes_images = model->item_columns.holds_images;
     const bool is_folder = takes_images && request.data_id.ends_with('/');
+    require_input(is_folder || !request.data_id.ends_with('/'),
+                  "a folder must hold images, or CSV or Parquet tables; tables also need 'output'");
     const FileManifest file = is_folder ? FileManifest() : uploads.open(request.data_id);
     submission.reservation =
         &reservation.emplace(uploads, call.caller(), uploads.bytes_to_reserve(file));

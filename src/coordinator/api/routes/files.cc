@@ -17,16 +17,7 @@ http::Response put_stored_file(Call& call) {
 }
 
 http::Response get_stored_file(Call& call, const wire::FileRef& request) {
-  const FileManifest file = call.backend.files.open(wire::file_ref_from(request));
-  call.exchange.reserve_memory(kFileChunkBytesMax);
-  const auto reader = std::make_shared<FileReader>(call.backend.files, file);
-  const std::string base_name = request.name.substr(request.name.rfind('/') + 1);
-  return {.type = kBytes,
-          .headers = {attachment_header(base_name),
-                      {"Gradmill-File-Version", std::to_string(file.info.version)}},
-          .source = http::BodySource{file.info.bytes, [reader](std::size_t bytes_max) {
-                                       return reader->read(bytes_max);
-                                     }}};
+  return send_file(call, wire::file_ref_from(request));
 }
 
 wire::DeleteFilesResponse delete_stored_file(Call& call, const wire::DeleteFileRequest& request) {
@@ -44,6 +35,19 @@ wire::DeleteFilesResponse delete_stored_file(Call& call, const wire::DeleteFileR
 }
 
 }  // namespace
+
+http::Response send_file(Call& call, const FileRef& ref) {
+  const FileManifest file = call.backend.files.open(ref);
+  call.exchange.reserve_memory(kFileChunkBytesMax);
+  const auto reader = std::make_shared<FileReader>(call.backend.files, file);
+  const std::string base_name = ref.name.substr(ref.name.rfind('/') + 1);
+  return {.type = kBytes,
+          .headers = {attachment_header(base_name),
+                      {"Gradmill-File-Version", std::to_string(file.info.version)}},
+          .source = http::BodySource{file.info.bytes, [reader](std::size_t bytes_max) {
+                                       return reader->read(bytes_max);
+                                     }}};
+}
 
 FileManifest receive_file(Call& call, const std::string& name, std::uint64_t bytes_max) {
   if (call.request().media_type().starts_with("multipart/")) {

@@ -150,6 +150,9 @@ http::Response download_job_output(Call& call, const wire::GetJobRequest& reques
   }
   require_input(job.status.state == wire::JobState::SUCCEEDED,
                 "job '" + id + "' did not predict all rows; request its /predictions instead");
+  if (const std::string& stored = job.status.prediction.output; !stored.empty()) {
+    return send_file(call, parse_file_ref(stored.substr(kStoreScheme.size())));
+  }
   if (!wire::prediction_plan_of(job).source) {
     return attach(".csv", predictions_csv(call, job));
   }

@@ -23,6 +23,9 @@ namespace gradmill::coordinator::web {
 /// Returns all routes with their groups set. Thread-safe.
 [[nodiscard]] const Routes& all_routes();
 
+/// Returns a response that downloads a stored file. Throws Error(kNotFound).
+[[nodiscard]] http::Response send_file(Call& call, const FileRef& ref);
+
 /// Stores the request body as chunks, without committing them. Throws Error or http::HttpError.
 [[nodiscard]] FileManifest receive_file(Call& call,
                                         const std::string& name,
