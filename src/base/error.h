@@ -7,6 +7,7 @@
 #include <string>
 
 #include "base/diagnostic.h"
+#include "base/out_of_memory.h"
 #include "gradmill/error.h"
 
 namespace gradmill {
@@ -19,7 +20,7 @@ namespace gradmill {
   } catch (const Error& error) {
     return error.what();
   } catch (const std::bad_alloc&) {
-    return "out of memory";
+    return kOutOfMemoryAdvice;
   } catch (...) {
     return "internal error";
   }

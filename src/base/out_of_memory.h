@@ -3,7 +3,7 @@
 
 namespace gradmill {
 
-/// What to tell the user who has started this process.
+/// The message for a process that has run out of memory, with the remedies.
 inline constexpr const char* kOutOfMemoryAdvice =
     "out of memory; give the process more memory (see ulimit -v and any container limit), or use "
     "fewer threads, less data or a smaller model";

@@ -293,7 +293,7 @@ TEST(Limits, PredictionsThatDoNotFitInMemoryLeaveTheirFileAsItWas) {
     data.write("out.csv", "old");
     Process client(limited("ulimit -v 200000", command("client", words)));
     EXPECT_EQ(client.wait(seconds(60)), 1) << words.front();
-    EXPECT_THAT(client.err(), testing::HasSubstr("out of memory"));
+    EXPECT_THAT(client.err(), testing::HasSubstr("out of memory; give the process more"));
     EXPECT_EQ(bytes_in(data.path("out.csv")).substr(0, 10), "old");
   }
 }

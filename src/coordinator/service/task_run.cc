@@ -206,7 +206,7 @@ class AttemptDriver {
     } catch (const BlobTooLarge& error) {
       throw AttemptError(AttemptStatus::kTooLarge, error.what());
     } catch (const PeerOutOfMemory&) {  // May be permanent, so it must use up the retry budget.
-      throw AttemptError(AttemptStatus::kNodeError, "out of memory");
+      throw AttemptError(AttemptStatus::kNodeError, kOutOfMemoryAdvice);
     }
   }
 

@@ -227,7 +227,7 @@ TEST_F(RemotePredictorTest, FailsAllRequestsWhenItStops) {
 TEST_F(RemotePredictorTest, RecoversFromAFailureToCreateAConnection) {
   start(1);
   out_of_memory_ = true;
-  EXPECT_THAT(echo("a"), StartsWith("transient: out of memory"));
+  EXPECT_THAT(echo("a"), StartsWith("transient: out of memory; give the process more"));
   out_of_memory_ = false;
   EXPECT_EQ(echo("a"), "a");
 }
