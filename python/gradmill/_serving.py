@@ -87,7 +87,7 @@ def serve(
     Server
         The server, which is ready for requests. Its log goes to ``sys.stderr``.
     """
-    options |= {"port": port, "reload_interval": f"{reload_interval}s"}
+    options |= {"port": port, "reload_interval": f"{reload_interval}s", "stop_on_eof": True}
     environment = dict(os.environ)
     if token is not None:
         environment["GRADMILL_SERVE_TOKEN"] = token
@@ -101,7 +101,7 @@ def serve(
             ["gradmill", "serve", _model_argument(model, resources), *_as_arguments(options)],
             executable=program_path("client"),
             env=environment,
-            stdin=subprocess.DEVNULL,
+            stdin=subprocess.PIPE,  # It closes however Python ends, which stops the server.
             stdout=subprocess.PIPE,
             stderr=subprocess.PIPE,
             encoding="utf-8",

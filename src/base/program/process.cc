@@ -208,6 +208,14 @@ bool poll_stop_signal(std::chrono::milliseconds timeout, const std::function<voi
   return true;
 }
 
+void stop_on_end_of_input() {
+  std::thread([] {
+    for (char byte = 0; TEMP_FAILURE_RETRY(::read(STDIN_FILENO, &byte, 1)) > 0;) {
+    }
+    ::kill(::getpid(), SIGTERM);
+  }).detach();
+}
+
 void unblock_stop_signals() {
   const sigset_t signals = stop_signals();
   pthread_sigmask(SIG_UNBLOCK, &signals, nullptr);

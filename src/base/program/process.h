@@ -58,6 +58,9 @@ void wait_for_stop_signal(const std::function<void()>& on_hangup = {});
 [[nodiscard]] bool poll_stop_signal(std::chrono::milliseconds timeout,
                                     const std::function<void()>& on_hangup);
 
+/// Starts a thread that discards standard input, and sends SIGTERM to this process when it ends.
+void stop_on_end_of_input();
+
 /// Lets SIGINT and SIGTERM terminate the process, for commands that need no graceful shutdown.
 void unblock_stop_signals();
 

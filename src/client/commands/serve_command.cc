@@ -29,6 +29,7 @@ constexpr const char* kServeTokenVariable = "GRADMILL_SERVE_TOKEN";
 struct ServeSettings {
   std::string model;
   bool is_local = false;
+  bool stops_on_eof = false;
   std::chrono::milliseconds reload_interval{};
   std::optional<std::string> token_file;
   model_server::ServerOptions server;
@@ -148,6 +149,9 @@ void serve_model(ServeSettings settings,
                  CoordinatorClient& link,
                  const Console& console,
                  Format format) {
+  if (settings.stops_on_eof) {
+    program::stop_on_end_of_input();
+  }
   model_server::ModelSource source = source_to_serve(settings, link, console);
   program::raise_descriptor_limit();
   model_server::ModelServer server(settings.server, std::move(source));
@@ -238,7 +242,9 @@ program::CommandLine serve_command_line() {
       .option("--reload-interval", "TIME", "1s", "how often to look for a new model; 0s is never")
       .option("--threads", "N", std::nullopt, "concurrent large requests (default: all cores)")
       .flag("--no-input-monitoring", "do not count unusual input values and predicted classes")
-      .flag("--access-log", "log each request on stderr");
+      .flag("--access-log", "log each request on stderr")
+      .flag("--stop-on-eof",
+            "stop when standard input closes, as a pipe does when the parent exits");
   program::add_log_options(line);
   line.epilogue(
       "A file is reloaded when it is replaced. NAME@champion follows promotions and rollbacks.\n"
@@ -265,6 +271,7 @@ std::optional<Request> parse_serve(const std::vector<std::string>& words) {
   }
   const ServeSettings settings = {.model = given->text(kModel),
                                   .is_local = request.is_local,
+                                  .stops_on_eof = given->flag("--stop-on-eof"),
                                   .reload_interval = given->duration("--reload-interval"),
                                   .token_file = token_file_of(*given),
                                   .server = read_server_options(*given)};

@@ -14,12 +14,13 @@ namespace gradmill::client {
 namespace {
 
 // Options without a value. Every other option consumes the next word unless it contains '='.
-constexpr std::array<std::string_view, 19> kFlags = {"--help",
+constexpr std::array<std::string_view, 20> kFlags = {"--help",
                                                      "--version",
                                                      "--no-wait",
                                                      "--no-open",
                                                      "--local",
                                                      "--access-log",
+                                                     "--stop-on-eof",
                                                      "--no-input-monitoring",
                                                      "--insecure",
                                                      "--skip-corrupt",
