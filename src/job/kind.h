@@ -118,6 +118,7 @@ struct Progress {
   std::uint32_t round = 0;       ///< The current round, from 1.
   std::uint32_t tasks_done = 0;  ///< In the current round or stage.
   std::uint32_t tasks = 0;       ///< Of the current step of a workflow.
+  std::uint64_t rows_done = 0;   ///< Of a batch job, also those that follow an unfinished row.
   double fraction = 0;           ///< From 0 to 1, including the work of earlier runs.
   /// Whether `fraction` can be expected to reach 1 at the rate at which it is growing now.
   bool is_steady = true;

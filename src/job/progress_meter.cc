@@ -24,7 +24,8 @@ JobProgress stage_and_counts(const JobSpecification& job,
                              const Summary& summary,
                              const Progress& work) {
   if (job.prediction() != nullptr) {
-    return counted_stage("predicting", "rows", summary.rows_done, summary.rows);
+    return counted_stage(
+        "predicting", "rows", std::max(summary.rows_done, work.rows_done), summary.rows);
   }
   if (job.rounds() != nullptr) {
     return counted_stage("fitting", "rounds", summary.round, summary.rounds);

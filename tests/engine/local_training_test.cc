@@ -197,8 +197,11 @@ TEST(LocalTraining, StoppingWithinTheFirstMemberKeepsItsBestEpoch) {
       stop.request_stop();
     }
   };
+  double fraction = 0;
+  options.on_progress = [&](const JobProgress& progress) { fraction = progress.fraction; };
   EXPECT_EQ(train_locally(job_of({text_of(tree_rows(60))}), options).file.members.size(), 1U);
   EXPECT_EQ(epochs, 3U);
+  EXPECT_LT(fraction, 1);
 }
 
 TEST(LocalTraining, TheCurveAgreesWithCrossValidation) {

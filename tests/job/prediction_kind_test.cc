@@ -98,6 +98,8 @@ TEST_F(BatchPrediction, CommitsPeriodicallyAndResumesAfterTheDurableRows) {
   predict({1, 0});
   predict({1, 2});
   EXPECT_TRUE(computations.empty());
+  EXPECT_EQ(kind->progress().rows_done, 5U) << "rows count in any order";
+  EXPECT_EQ(kind->progress().fraction, 0.625);
   now = timer.value();
   send(TimerExpired{});
   settle();

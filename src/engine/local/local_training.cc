@@ -90,7 +90,7 @@ class LocalTraining {
     const job::TrainingOutputs outputs("", definition_, state_, reports_);
     require_progress(outputs.has_model());
     job::AssembledModel model = job::assemble_model(outputs, load_);
-    report_progress(true);
+    report_progress(/*has_succeeded=*/!options_.stop.stop_requested());
     return model;
   }
 

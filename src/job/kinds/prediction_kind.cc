@@ -35,7 +35,8 @@ class PredictionKind final : public Kind {
         cutter_(definition.shard_rows),
         row_bytes_(specification_->prediction()->model.layout.row_bytes()),
         summary_(state.summary),
-        next_row_(summary_.rows_done) {}
+        next_row_(summary_.rows_done),
+        finished_rows_(summary_.rows_done) {}
 
   void handle(Event event, TimePoint now, Effects& effects) override {
     std::visit(Overload{[&](Started&) { started_at_ = merged_at_ = now; },
@@ -53,7 +54,8 @@ class PredictionKind final : public Kind {
   [[nodiscard]] Progress progress() const override {
     return {.round = 1,
             .tasks_done = batches_done_,
-            .fraction = fraction_of(summary_.rows_done, summary_.rows)};
+            .rows_done = finished_rows_,
+            .fraction = fraction_of(finished_rows_, summary_.rows)};
   }
 
   [[nodiscard]] std::string task_name(TaskKey key) const override {
@@ -94,6 +96,7 @@ class PredictionKind final : public Kind {
 
   void finished(const TaskFinished& task) {
     ++batches_done_;
+    finished_rows_ += open_.at(task.key).rows;
     open_.at(task.key).predictions = task.result.output;
     while (!open_.empty() && open_.begin()->second.is_finished()) {
       ready_.push_back(std::move(open_.begin()->second));
@@ -175,6 +178,8 @@ class PredictionKind final : public Kind {
   std::deque<Batch> ready_;        // Finished.
   std::map<TaskKey, Batch> open_;  // From the first unfinished batch on.
   std::uint64_t next_row_;
+  std::uint64_t
+      finished_rows_;  // Nodes prefer different shards, so these are not the leading rows.
   std::uint32_t next_batch_ = 0;
   std::uint32_t batches_done_ = 0;
   std::size_t unacknowledged_ = 0;
