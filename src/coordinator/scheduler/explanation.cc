@@ -58,7 +58,8 @@ std::string blocking_notice(const ClusterState& state, const JobEntry& job, Time
         nodes.push_back(node->address.text());
       }
     }
-    return fmt::format("waiting for {}", fmt::join(nodes, ", "));
+    return nodes.empty() ? "waiting for its result to be written"
+                         : fmt::format("waiting for {}", fmt::join(nodes, ", "));
   }
   const auto oldest = std::ranges::find(state.unsaved, &job, &UnsavedCommit::job);
   if (oldest != state.unsaved.end() && now - oldest->since > kSlowSave) {

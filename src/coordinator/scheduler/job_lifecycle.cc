@@ -274,6 +274,8 @@ void control_job(ClusterState& state, JobEntry& job, JobCommand command) {
     if (cancels_transition && std::exchange(job.command, command) != command) {
       state.outbox.log(job.id,
                        {.event = kLateCancellation, .message = "the job is already ending"});
+    } else if (command == JobCommand::kPause && job.transition && !job.command) {
+      job.command = command;  // The caller waits for the end.
     }
     return;
   }

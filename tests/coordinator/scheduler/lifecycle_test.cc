@@ -40,6 +40,8 @@ TEST_F(Lifecycle, RoundsAndSuccessAreVisibleOnlyOnceDurable) {
   save_all();
   EXPECT_EQ(job("job").rounds.size(), 2U);
   EXPECT_EQ(all<Finalize>().size(), 1U);
+  control("job", JobCommand::kPause);  // It remains in progress until the job has ended.
+  EXPECT_EQ(job("job").command, JobCommand::kPause);
   perform(scheduler_->finalized("job", now_));
   control("job", JobCommand::kCancel);  // Too late.
   EXPECT_EQ(all<Note>().back().event.event, kLateCancellation);
