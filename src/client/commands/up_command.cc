@@ -88,8 +88,11 @@ struct LocalNodes {
   std::stop_token stop;
   std::list<LocalNode> running{};
 
-  /// Starts the nodes, divides the cores among them, and waits for them to join.
-  void start(const UpRequest& request, const std::string& coordinator, const std::string& token) {
+  /// Starts the nodes, divides the cores among them, and waits for them to join. Returns false
+  /// after a stop request.
+  [[nodiscard]] bool start(const UpRequest& request,
+                           const std::string& coordinator,
+                           const std::string& token) {
     // The nodes inherit OMP_NUM_THREADS, so each slot occupies that many cores.
     const int slots = std::max(1, usable_processors() / program::omp_num_threads().value_or(1));
     const int count = request.nodes > 0 ? request.nodes : std::min(slots, 4);
@@ -105,6 +108,7 @@ struct LocalNodes {
     for (LocalNode& node : running) {
       node.await_start(deadline, stop);
     }
+    return !stop.stop_requested();
   }
 };
 
@@ -180,12 +184,16 @@ void finish_cluster_start(const UpRequest& request,
     const Address advertised{request.host, bound.port};
     const ClusterAccess access =
         bootstrap->create_access(local, advertised, local_nodes_directory(request));
-    cluster.nodes.start(request, local.text(), access.node_token);
+    if (!cluster.nodes.start(request, local.text(), access.node_token)) {
+      return;
+    }
     page = "https://" + host_in_url(request.host) + page.substr(page.rfind(':'));
     cluster.record.emplace(OwnCluster{advertised.text(), true, request.state_directory});
     print_secure_access(console, request.format, page, advertised.text(), access);
   } else {
-    cluster.nodes.start(request, listening, "");
+    if (!cluster.nodes.start(request, listening, "")) {
+      return;
+    }
     cluster.record.emplace(OwnCluster{listening, false, request.state_directory});
     print_local_access(console, request.format, page, listening);
   }
