@@ -155,7 +155,13 @@ int run(const ExportModelRequest& request, CoordinatorClient& link, const Consol
   wire::ModelDetails model;
   const std::optional<std::string> file = resolve_model_file(request.model, request.is_local, link);
   if (file) {
-    check_distinct_file("--output", request.output, *file, "the model");
+    check_distinct_file("--output",
+                        request.output,
+                        *file,
+                        *file == request.model
+                            ? "the model"
+                            : "the model " + request.model + " (the registered model is " +
+                                  request.model + "@champion)");
     model.model = console.label_paths(*file);
   } else {
     model = resolve_model(link, request.model, console);
@@ -172,7 +178,13 @@ int run(const ExportModelRequest& request, CoordinatorClient& link, const Consol
   return program::kSucceeded;
 }
 
-int run(const ImportModelRequest& request, CoordinatorClient& link, const Console& console) {
+int run(const ImportModelRequest& given, CoordinatorClient& link, const Console& console) {
+  ImportModelRequest request = given;
+  if (std::error_code none; !std::filesystem::exists(given.file, none) &&
+                            std::filesystem::exists(given.file + ".safetensors", none)) {
+    request.file += ".safetensors";
+    console.print_line("using ", request.file);
+  }
   if (is_same_file(request.output, request.file)) {
     throw invalid_input(request.file +
                         " would be overwritten; register it with --coordinator HOST:PORT, or "

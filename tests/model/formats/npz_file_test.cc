@@ -98,6 +98,13 @@ TEST(NpzFile, RoundTrips) {
   }
 }
 
+TEST(NpzFile, RenewsTheDigestOfEditedArrays) {
+  ModelFile model = float_model();
+  model.metadata["parameters_sha256"] = sha256("the arrays before the edit").hex();
+  EXPECT_EQ(decode_archive(encode_npz(model)).metadata.at("parameters_sha256"),
+            ml::parameters_digest(model.members).hex());
+}
+
 TEST(NpzFile, SupportsMaximumDepth) {
   ModelFile model = zero_model(std::vector<std::uint32_t>(65, 1));
   model.problem.standardization = {{1}, {2}};
