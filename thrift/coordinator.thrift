@@ -213,7 +213,9 @@ struct JobStatus {
   73: optional double work_per_second,  // The rate behind `seconds_left`.
   74: optional double seconds_left,  // An estimate of the time until the stage ends. Unset until the
                                      // job has worked at a representative rate, and while it waits.
-  75: optional double seconds_per_epoch  // The mean for an image network that has been trained.
+  75: optional double seconds_per_epoch,  // The mean for an image network that has been trained.
+  76: list<common.Diagnostic> warnings  // About the stored file that a prediction job has written.
+                                        // They may quote its input, so viewers do not see them.
 }
 
 /** A command that changes the state of a job. */

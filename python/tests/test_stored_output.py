@@ -65,6 +65,7 @@ def test_every_interface_stores_what_the_cli_would_save(cluster):
         url = f"http://127.0.0.1:{cluster.coordinators[0].http_port}/api/v1/jobs/{job}/output"
         with build_opener(ProxyHandler({})).open(url, timeout=60) as response:
             assert response.read() == (cluster.directory / "expected.csv").read_bytes()
+        assert client.wait_for_job(job)["warnings"][-1]["code"] == "unusable_rows"
         cluster.text(f"job output {job} --output fetched.csv")
         assert (cluster.directory / "fetched.csv").read_text() == stored(cluster, job).read_text()
 
@@ -81,13 +82,25 @@ def test_a_job_writes_parquet_once_across_a_restart(cluster):
     cluster.nodes[0].start()
     done = cluster.text(command)
     assert "saved to store:once.parquet@1" in done.stdout
-    assert "rows without a prediction: 1 of 61" in done.stderr
+    warning = "rows without a prediction: 1 of 61"
+    assert warning in done.stderr
+    assert warning in cluster.text("job follow once").stderr
+    assert warning in cluster.text("job show once").stdout
     frame = pd.read_parquet(stored(cluster, "once"))
     assert frame.id.equals(pd.read_csv(cluster.directory / "expected.csv").id)
     other = command.replace("once.parquet", "twice.parquet")
     assert "already exists" in cluster.text(other, code=2).stderr
     refused = cluster.text("job output once --output store:later.csv", code=2)
     assert "when you submit it" in refused.stderr
+
+
+def test_a_failed_job_has_no_result_to_keep(cluster):
+    (cluster.directory / "ragged").mkdir()
+    (cluster.directory / "ragged/t.csv").write_text("id,x,note,y\n" + "r,no number,n0,a\n" * 9)
+    cluster.text("file put --recursive ragged ragged")
+    job = post(cluster, data_id="store:ragged/", output="store:never.csv")
+    cluster.text(f"job follow {job}", code=2)
+    assert job in cluster.text("gc --keep-jobs 0 --dry-run --format json").stdout
 
 
 def test_images_keep_their_names(cluster):

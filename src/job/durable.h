@@ -87,6 +87,7 @@ struct Summary {
   std::vector<CandidateTotals> candidates{};
   std::optional<double> seconds_per_epoch{};  ///< Of a finished fit that has a TrainingLog.
   double progress = 0;  ///< JobProgress::fraction. The scheduler sets it, to outlast a restart.
+  std::vector<std::string> warnings{};  ///< About the output kFileOutput; see encode_diagnostic().
   // These describe the output kModelOutput.
   std::optional<Digest> parameters{};
   Metrics metrics{};

@@ -307,6 +307,11 @@ TEST_F(Tables, BareNameMeansItsFileAndThenTheChampion) {
                         directory_.path("m@champion.safetensors"));
   expect_use("m", "m.safetensors");
   expect_use("m@champion", "m@1");
+  EXPECT_THAT(client({"job", "submit", "predict", "--model", "m", "--data", table}),
+              HasSubstr("using m@1"));
+  EXPECT_THAT(client({"model", "export", "m", "--output", "m.safetensors"}),
+              HasSubstr("m@champion"));
+  EXPECT_THAT(client({"model", "import", "m", "--model", "n"}), HasSubstr("using m.safetensors"));
   std::filesystem::rename(directory_.path("m.safetensors"), directory_.path("m"));
   EXPECT_THAT(client({"predict", "m", table}), HasSubstr("predicted by m@1"));
 }

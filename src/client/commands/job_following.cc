@@ -20,6 +20,7 @@
 #include "model/evaluation/leaderboard.h"
 #include "protocol/model_name.h"
 #include "wire/description.h"
+#include "wire/diagnostic_convert.h"
 #include "wire/job_convert.h"
 #include "wire/json.h"
 #include "wire/status_convert.h"
@@ -175,6 +176,9 @@ bool try_write_output(const std::function<void()>& write,
 }
 
 int show_result(const FollowedJob& job, Format format, const Console& console) {
+  for (const wire::Diagnostic& warning : job.status.warnings) {
+    console.warn({wire::from_wire(warning)});
+  }
   write_destinations(job, console);
   write_scores(job, console);
   // A job can succeed with a different reason, whose message the user should see too.

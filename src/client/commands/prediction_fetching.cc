@@ -217,11 +217,6 @@ int show_incomplete(const std::string& id,
                                                    : exit_code_of(status.state);
 }
 
-engine::PredictionFile written_file(const wire::GetJobResponse& job, CoordinatorClient& link) {
-  return engine::PredictionFile::decode(
-      *link.get_blob(wire::blob_from(job.output, "the job's output")).bytes);
-}
-
 /// Saves or prints a file that a job has written.
 void download_written_file(const engine::PredictionFile& file,
                            const JobOutputRequest& request,
@@ -262,7 +257,8 @@ int save_written_file(const JobOutputRequest& request,
         "job ", id, " has a file only once it succeeds; see: ", program_name(), " job follow ", id);
     return program::kJobFailed;
   }
-  const engine::PredictionFile file = written_file(job, link);
+  const auto file = engine::PredictionFile::decode(
+      *link.get_blob(wire::blob_from(job.output, "the job's output")).bytes);
   download_written_file(file, request, link, console);
   console.warn(file.warnings);
   const auto rows = static_cast<std::uint64_t>(job.status.prediction.rows);
@@ -322,14 +318,6 @@ int write_predictions(const JobOutputRequest& request,
     acknowledge_predictions(link, id, fetched->rows);
   }
   return program::kSucceeded;
-}
-
-void warn_about_stored_output(const std::string& job,
-                              CoordinatorClient& link,
-                              const Console& console) try {
-  console.warn(written_file(find_job(link, job), link).warnings);
-} catch (const Error&) {  // The file is stored, even if the job has since been deleted.
-  return;
 }
 
 }  // namespace gradmill::client

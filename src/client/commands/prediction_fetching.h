@@ -19,9 +19,4 @@ namespace gradmill::client {
                                     CoordinatorClient& link,
                                     const Console& console);
 
-/// Prints the warnings about the stored file that a job has written, if they can be fetched.
-void warn_about_stored_output(const std::string& job,
-                              CoordinatorClient& link,
-                              const Console& console);
-
 }  // namespace gradmill::client

@@ -172,9 +172,8 @@ int follow_and_save(const PredictFileRequest& request,
                         console.err,
                         console.columns,
                         console.interrupted};
-  if (job->status.prediction.__isset.output) {
-    warn_about_stored_output(request.job, link, console);
-  } else if (job->status.state == wire::JobState::SUCCEEDED && !request.output.empty()) {
+  if (job->status.state == wire::JobState::SUCCEEDED && !request.output.empty() &&
+      !job->status.prediction.__isset.output) {
     int code = program::kSucceeded;
     const bool is_written = try_write_output([&] { code = save(request, link, console); },
                                              "fetch the predictions with: " + program_name() +
@@ -223,6 +222,8 @@ int run(const PredictFileRequest& request, CoordinatorClient& link, const Consol
                    " already exists and used ",
                    *earlier,
                    "; use another --id to predict again");
+  } else if (reference_of(model) != request.model) {
+    console.print_line("using ", reference_of(model));
   }
   if (!request.wait) {
     show_submitted(request.job, request.format, console);

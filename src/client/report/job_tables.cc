@@ -153,6 +153,9 @@ Properties properties_of(const wire::JobStatus& job) {
     add("batch size", std::to_string(rows.batch_size));
     add("model", model_text(rows));
     add("output", rows.output);
+    for (const wire::Diagnostic& warning : job.warnings) {
+      add("warning", wire::from_wire(warning).text());
+    }
   } else {
     const FollowedJob followed{job, {}};
     add("stage", job.state == wire::JobState::SUCCEEDED ? "" : job.stage);

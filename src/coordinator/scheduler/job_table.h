@@ -55,6 +55,11 @@ struct JobEntry : Job {
                                      : node.hello.runtime.empty());
   }
   [[nodiscard]] bool has_unfetched_result() const {
+    // A job that predicts partitions has no partial result.
+    const PredictionPlan* const plan = definition.specification->prediction();
+    if (plan != nullptr && plan->source && state != JobState::kSucceeded) {
+      return false;
+    }
     return !result_taken && (durable.summary.round > 0 || durable.summary.rows_done > 0);
   }
 };

@@ -142,21 +142,28 @@ void JobComputations::write_output(const Job& job, const std::stop_token& token)
   run_with_retries(job.id, token, [&] {
     const JobSpecification& specification = *job.definition.specification;
     const auto file = std::make_shared<OutputFile>(OutputFile{job.options.output.name, {}});
-    std::optional<job::Commit> last;
+    job::Commit last = {job.durable.summary};
+    engine::PredictionFile written;
     if (specification.prediction()->source) {  // The nodes have written it.
-      const Blob written = load_(job.durable.outputs.at(job::kFileOutput));
-      file->chunks = engine::PredictionFile::decode(*written.bytes).chunks;
+      written =
+          engine::PredictionFile::decode(*load_(job.durable.outputs.at(job::kFileOutput)).bytes);
     } else {
       const auto keep = [&](std::string bytes) {
         const Blob chunk = make_blob(std::move(bytes));
         file->pins.push_back(store_(chunk));
         return chunk.ref;
       };
-      const engine::PredictionFile written = engine::write_stored_output(
+      written = engine::write_stored_output(
           specification, job.durable, job.options.output, load_, keep, token);
-      file->chunks = written.chunks;
-      last = job::Commit{.summary = job.durable.summary,
-                         .outputs = {{job::kFileOutput, make_blob(written.encode())}}};
+      last.outputs[job::kFileOutput] = make_blob(written.encode());
+    }
+    file->chunks = written.chunks;
+    // Every status has the warnings. The last one counts the rows without a prediction.
+    constexpr std::size_t kWarningsMax = 100;
+    last.summary.warnings.clear();
+    for (const Diagnostic& warning :
+         std::span(written.warnings).last(std::min(kWarningsMax, written.warnings.size()))) {
+      last.summary.warnings.push_back(encode_diagnostic(warning));
     }
     report(token, [&](TimePoint now) {
       finalizations_.at(job.id).file = file;

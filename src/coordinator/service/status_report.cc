@@ -200,6 +200,7 @@ wire::JobStatus report_status(const Job& job,
   report.metrics = summary.metrics;
   wire::set_leaderboard(report, decode_leaderboard(summary.leaderboard));
   wire::set_quality_warning(report, summary.quality_warning);
+  report.warnings = wire::decode_to_wire(summary.warnings);
   if (job.state == JobState::kFailed) {
     report.message = decode_diagnostic(job.end.message).text();
     report.__set_cause(wire::to_wire(job_error(job.end.reason, job.end.message).diagnostic()));
@@ -302,6 +303,7 @@ std::string pending_command(const Job& job) {
 }
 
 void redact_for_viewer(wire::JobStatus& status) {
+  status.warnings.clear();
   if (status.reason == kInvalidInputReason) {
     status.message = EndReason{status.reason, ""}.public_message();
     status.cause = wire::to_wire(Diagnostic{.code = status.cause.code, .message = status.message});

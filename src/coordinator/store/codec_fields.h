@@ -105,6 +105,7 @@ void visit_fields(MaybeConst<Summary> auto& summary, const auto& field) {
   field("seconds_per_epoch", summary.seconds_per_epoch);
   field("progress", summary.progress);
   field("leaderboard", summary.leaderboard);
+  field("warnings", summary.warnings);
 }
 
 void visit_fields(MaybeConst<Entry> auto& entry, const auto& field) {

@@ -195,7 +195,7 @@ function Rows({ job }: Props) {
 }
 
 function Output({ job }: Props) {
-  const { rows_done, accuracy, model, version } = job.prediction!;
+  const { rows_done, accuracy, model, version, output } = job.prediction!;
   const [misclassified, setMisclassified] = useState(false);
   const details = useSpecification(job);
   const plan = details?.prediction;
@@ -215,8 +215,12 @@ function Output({ job }: Props) {
           ),
           Rows: number(rows_done),
           ...(accuracy != null && { Accuracy: percent(accuracy) }),
+          ...(output && { "Stored as": output }),
         }}
       />
+      {job.warnings.map((text) => (
+        <Warning text={text} />
+      ))}
       {mayOperate && plan && job.state === "succeeded" && (
         <div class="row">
           <a class="button main" download href={jobUrl(job, hasTable ? "table" : "output")}>
