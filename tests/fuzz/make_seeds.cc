@@ -438,20 +438,21 @@ void write_formats() {
   const std::string parameters(*weights().bytes);
   formats::ModelFile model = formats::mlp_model(config, parameters);
   model.metadata["rounds"] = "2";
-  write("model_file", "float", formats::file_bytes(model));
+  write("model_file", "float", formats::unchecked_file_bytes(model));
+  write("model_file", "checksum", formats::file_bytes(model));
   write("npz_file", "float", '\0' + formats::encode_npz(model));
   config.precision = ml::Precision::kDouble;
   config.standardization = {.mean = {0.5}, .deviation = {2}};
   model = formats::mlp_model(config, parameters + parameters);
-  write("model_file", "standardized", formats::file_bytes(model));
+  write("model_file", "standardized", formats::unchecked_file_bytes(model));
   write("npz_file", "standardized", '\0' + formats::encode_npz(model));
   write("npz_file", "arrays", npz_arrays(model));
-  write("model_file", "members", std::string(*formats::encode_model_file(formats::mixed_model())));
+  write("model_file", "members", formats::unchecked_file_bytes(formats::mixed_model()));
   const ml::TreeMember trees(
       {.inputs = {{{ml::InputEncoding::kStatistics, 1, 1}}, 3, 2}, .depth = 1},
       {{0}, {0, 0, 1, 1}, {{1, -1, -1}, {0.5F, -1, 1}}});
   model = {{.row_width = 1, .outputs = 2}, {{std::make_shared<ml::TreeMember>(trees)}}};
-  write("model_file", "trees", formats::file_bytes(model));
+  write("model_file", "trees", formats::unchecked_file_bytes(model));
 }
 
 }  // namespace

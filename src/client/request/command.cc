@@ -14,26 +14,12 @@ namespace gradmill::client {
 namespace {
 
 // Options without a value. Every other option consumes the next word unless it contains '='.
-constexpr std::array<std::string_view, 20> kFlags = {"--help",
-                                                     "--version",
-                                                     "--no-wait",
-                                                     "--no-open",
-                                                     "--local",
-                                                     "--access-log",
-                                                     "--stop-on-eof",
-                                                     "--no-input-monitoring",
-                                                     "--insecure",
-                                                     "--skip-corrupt",
-                                                     "--help-all",
-                                                     "--dry-run",
-                                                     "--follow",
-                                                     "--force",
-                                                     "--yes",
-                                                     "--recursive",
-                                                     "--labelled",
-                                                     "--profile",
-                                                     "--explain",
-                                                     "--tasks"};
+constexpr std::array<std::string_view, 20> kFlags = {
+    "--help",     "--version",      "--no-wait",     "--no-open",
+    "--local",    "--access-log",   "--stop-on-eof", "--no-input-monitoring",
+    "--insecure", "--skip-corrupt", "--help-all",    "--dry-run",
+    "--follow",   "--force",        "--yes",         "--recursive",
+    "--labelled", "--profile",      "--explain",     "--tasks"};
 
 bool is_flag(const std::string& word) {
   return std::ranges::count(kFlags, word) > 0 ||
