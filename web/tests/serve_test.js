@@ -26,7 +26,9 @@ describe("a served model", () => {
 
     await ui.card("Try it").getByLabel("size").fill("2");
     await ui.see("ripe: no");
-    const monitored = await fetch(`${ui.cluster.url}/statistics`, { headers: { Authorization: "Bearer sesame" } });
+    const monitored = await fetch(`${ui.cluster.url}/statistics`, {
+      headers: { Authorization: "Bearer open_sesame_1001_nights" },
+    });
     assert.equal((await monitored.json()).rows, 1); // Opening the page has sent none.
     await ui.page.getByLabel("Threshold for yes").fill("0");
     await ui.see("ripe: yes");
