@@ -166,7 +166,8 @@ def test_rounds_use_all_nodes_and_survive_a_restart(cluster):
 
 @pytest.mark.parametrize("strategy", [[], ["--strategy", "rounds", "--shards", 2]])
 def test_the_loss_is_reported_by_batch_and_the_time_by_epoch(cluster, strategy):
-    job, options = f"logged-{len(strategy)}", ["--batch-size", 4, *strategy]
+    # With so many batches, an epoch outlasts the interval at which nodes report their progress.
+    job, options = f"logged-{len(strategy)}", ["--batch-size", 2, *strategy]
     submit(cluster, job, "images", "--architecture", "cnn", "--epochs", 2, *options)
 
     def status():
