@@ -20,7 +20,7 @@ gradmill_sources(gradmill_coordinator_serving
 gradmill_sources(gradmill_coordinator_store
   SOURCES access/access_list.cc access/accounts.cc access/audit_log.cc access/enrollments.cc access/login_limit.cc
           access/password.cc access/signing_key.cc
-  LINK PkgConfig::Jwt PkgConfig::Sodium)
+  LINK PkgConfig::Sodium)
 gradmill_sources(gradmill_coordinator_program
   SOURCES auto_tls.cc autoscaling.cc composition.cc protection.cc adapter/checking_processor.cc
           adapter/coordinator_handler.cc adapter/enrollment_handler.cc adapter/file_handler.cc

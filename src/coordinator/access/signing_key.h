@@ -2,10 +2,12 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 
 #include <nlohmann/json_fwd.hpp>
+#include <openssl/types.h>
 
 namespace gradmill::coordinator {
 
@@ -29,7 +31,7 @@ class SigningKey {
   /// Generates a private key in PEM format.
   [[nodiscard]] static std::string generate();
   /// Loads a key from generate().
-  explicit SigningKey(std::string pem);
+  explicit SigningKey(const std::string& pem);
 
   [[nodiscard]] std::string sign(const Claims& claims) const;
   /// Returns nullopt unless the signature, algorithm and audience are valid. The caller must check
@@ -39,8 +41,7 @@ class SigningKey {
   [[nodiscard]] nlohmann::ordered_json web_key() const;
 
  private:
-  std::string private_pem_;
-  std::string public_pem_;
+  std::shared_ptr<EVP_PKEY> key_;
   std::string id_;
   std::string point_;  // Uncompressed: the byte 4, then 32 bytes per coordinate.
 };
