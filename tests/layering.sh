@@ -61,7 +61,7 @@ declare -A allowed=(
   [client/files]="$models engine model/exchange wire client/link"
   [client/report]="$models base/program engine model/exchange wire client/request"
   [client/commands]="$models base/program engine model/exchange net/pki net/rpc wire client/adapter client/files
-                     client/link client/login client/report client/request model_server net/http"
+                     client/link client/login client/report client/request model_server net/http rest"
   [client/adapter]="net/rpc protocol wire client/link client/login"
   [client/api]="$models engine engine/api gradmill wire client/adapter client/files client/link client/login"
   [client]="base/program protocol client/adapter client/commands client/link client/login client/report client/request"

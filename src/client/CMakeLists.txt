@@ -8,7 +8,7 @@ gradmill_sources(gradmill_cli_commands
           commands/log_pipe.cc
           commands/model_commands.cc commands/model_source.cc commands/node_commands.cc commands/predict_command.cc
           commands/prediction_fetching.cc commands/prediction_input.cc commands/prediction_job.cc
-          commands/prediction_output.cc commands/query_commands.cc
+          commands/prediction_output.cc commands/query_commands.cc commands/samples_command.cc
           commands/serve_command.cc commands/staging.cc commands/submission.cc commands/token_commands.cc
           commands/training_command.cc commands/up_command.cc commands/user_commands.cc)
 gradmill_sources(gradmill_client_support

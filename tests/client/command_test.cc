@@ -34,6 +34,12 @@ std::string printed_help(const Words& words) {
   return testing::internal::GetCapturedStdout();
 }
 
+TEST(Command, AcceptsThePositionalFormUnderBothNames) {
+  const Words words = {"head", "9000", "data", "3", "75", "24", "0.0001"};
+  EXPECT_TRUE(
+      std::get<TrainRequest>(parse_request(words, InvokedAs::kGradmill).value()).is_positional);
+}
+
 TEST(Command, ParsesJobSubcommands) {
   EXPECT_EQ(read<FollowJobRequest>(at({"job", "follow", "j"})).job, "j");
   EXPECT_EQ(read<DeleteJobRequest>(at({"job", "delete", "j"})).job, "j");
@@ -108,7 +114,8 @@ TEST(Command, ErrorsNameTheInvalidArgument) {
       {{"xyzzy"},
        "unknown command 'xyzzy'; choose from train, predict, up, serve, describe, evaluate, "
        "explain, embed, "
-       "gc, backup, restore, join, login, logout, help, job, model, node, fault, coordinator, "
+       "samples, gc, backup, restore, join, login, logout, help, job, model, node, fault, "
+       "coordinator, "
        "file, user, token; see gradmill --help"},
       {{"jobs", "list"}, "unknown command 'jobs'; did you mean 'job'?"},
       {{"models"}, "unknown command 'models'; did you mean 'model'?"},

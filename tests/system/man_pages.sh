@@ -3,6 +3,7 @@
 # docs/reference/options.md is up to date.
 # usage: tests/system/man_pages.sh SOURCE_DIR BUILD_DIR
 set -euo pipefail
+command -v mandoc >/dev/null || { echo "skipped: mandoc is not installed" && exit 77; }
 failed=0
 fail() { echo "$*" >&2; failed=1; }
 
@@ -32,7 +33,7 @@ for noun in $("$2/bin/client" --complete= | tail -n +2); do
     expect_all "$section$general" "$2/bin/client" "$noun" "$verb"
   done
 done
-for command in train predict up serve describe evaluate explain embed gc backup restore join login logout; do
+for command in train predict up serve describe evaluate explain embed samples gc backup restore join login logout; do
   expect_all "$(sed -n "/^   gradmill $command/,/^   gradmill/p" <<<"$page")$general" "$2/bin/client" $command
 done
 for code in $(sed -nE 's/^  k[A-Za-z]+ = ([0-9]+),.*/\1/p' "$1/src/base/program/exit_code.h"); do

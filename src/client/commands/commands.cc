@@ -35,6 +35,7 @@
 #include "client/commands/predict_command.h"
 #include "client/commands/prediction_job.h"
 #include "client/commands/query_commands.h"
+#include "client/commands/samples_command.h"
 #include "client/commands/serve_command.h"
 #include "client/commands/staging.h"
 #include "client/commands/token_commands.h"
@@ -115,6 +116,7 @@ std::span<const Command> top_level_commands() {
        "embed MODEL DATA --output FILE",
        "Compute embeddings of images or texts",
        parse_embed},
+      {"samples", "", "samples [DIR]", "Write the sample data sets", parse_samples},
       {"gc", "", "gc", "Delete old jobs, versions and unused data", parse_collect_garbage},
       {"backup", "", "backup FILE", "Back up a cluster's store", parse_backup},
       {"restore", "", "restore FILE", "Load a backup into an empty store", parse_restore},
@@ -328,7 +330,7 @@ std::optional<Request> parse_request(const Words& given, InvokedAs invoked_as) {
       return command.parse(rest);
     }
   }
-  if (!allows_positional || is_unknown_command(words, group)) {
+  if (!(allows_positional || has_port(words, group)) || is_unknown_command(words, group)) {
     throw_unknown_command("", name, top_level_names());
   }
   return parse_positional(words);

@@ -11,8 +11,8 @@
 
 namespace gradmill::client {
 
-/// The name under which the client was started. Both names accept all commands. Only `client` also
-/// accepts the positional form, `client <coordinator_ip> <coordinator_port> <dir> ...`.
+/// The name under which the client was started. Both names accept all commands, and the positional
+/// form `<coordinator_ip> <coordinator_port> <dir> ...`. Only `client` has that form as its help.
 enum class InvokedAs { kClient, kGradmill };
 
 /// Parses the command line, without the program name, into a request.

@@ -42,7 +42,7 @@ http::Response upload(Call& call) {
 wire::DataFile add_sample(Call& call, const wire::Nothing& /*request*/) {
   call.subject = "samples/penguins.csv";
   FileWriter writer(call.backend.files, call.subject);
-  writer.write(embedded_file("penguins.csv"));
+  writer.write(embedded_file("data/penguins/penguins.csv"));
   return report_table(
       report_file(call.backend.uploads.add(std::move(writer).finish(), call.caller())));
 }
