@@ -2,9 +2,14 @@ cmake_minimum_required(VERSION 3.25)
 project(gradmill VERSION 0.3.0 DESCRIPTION "Reproducible machine learning on CPU clusters"
         LANGUAGES CXX)
 
+if(NOT LINUX)
+  message(FATAL_ERROR "gradmill needs Linux; on macOS and Windows, see docs/how-to/macos-windows.md")
+endif()
+
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_CXX_FLAGS_RELEASE "-O2 -DNDEBUG")
 
@@ -25,20 +30,19 @@ include(OpenMPRuntime)
 include(Options)
 include(Thrift)
 
-find_package(Threads REQUIRED)
 find_package(OpenSSL REQUIRED COMPONENTS Crypto SSL)
 find_package(Boost 1.74 CONFIG REQUIRED COMPONENTS program_options)
-find_package(Eigen3 3.4 REQUIRED NO_MODULE)
+find_package(Eigen3 REQUIRED NO_MODULE)  # 3.4 or 5
 find_package(fmt 9 REQUIRED)
+find_package(Iconv REQUIRED)
 find_package(nlohmann_json 3.11 REQUIRED)
 find_package(PostgreSQL 12 REQUIRED)
 find_package(spdlog REQUIRED)
-find_package(SQLite3 3.35 REQUIRED)
 find_package(ZLIB REQUIRED)
 find_library(GRADMILL_XGBOOST xgboost REQUIRED)
-pkg_check_modules(Jwt REQUIRED IMPORTED_TARGET libjwt)
 pkg_check_modules(Prometheus REQUIRED IMPORTED_TARGET prometheus-cpp-core)
 pkg_check_modules(Sodium REQUIRED IMPORTED_TARGET libsodium)
+pkg_check_modules(Sqlite REQUIRED IMPORTED_TARGET sqlite3>=3.35)
 pkg_check_modules(Utf8proc REQUIRED IMPORTED_TARGET libutf8proc)
 
 block()

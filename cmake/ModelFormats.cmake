@@ -4,8 +4,10 @@
 # (onnx).
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(Libzip REQUIRED IMPORTED_TARGET libzip)
-find_library(PROTOBUF_LIBRARY protobuf REQUIRED)
-if(NOT TARGET protobuf::libprotobuf)  # CMake's FindProtobuf module would require protoc.
+find_package(Protobuf CONFIG QUIET)
+set(has_protobuf_package ${Protobuf_FOUND})
+if(NOT TARGET protobuf::libprotobuf)  # Debian has no CMake package, and CMake's own module would require protoc.
+  find_library(PROTOBUF_LIBRARY protobuf REQUIRED)
   add_library(protobuf::libprotobuf SHARED IMPORTED)
   set_target_properties(protobuf::libprotobuf PROPERTIES IMPORTED_LOCATION "${PROTOBUF_LIBRARY}")
 endif()

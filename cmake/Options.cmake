@@ -16,6 +16,9 @@ add_library(gradmill_options INTERFACE)
 target_include_directories(gradmill_options INTERFACE "${PROJECT_SOURCE_DIR}/src" "${PROJECT_SOURCE_DIR}/include")
 # The kernels use fused multiply-add explicitly. Contraction by the compiler would change results.
 target_compile_options(gradmill_options INTERFACE -ffp-contract=off)
+# Before glibc 2.34, threads need a compiler flag, on which a precompiled header and its users must agree.
+find_package(Threads REQUIRED)
+target_link_libraries(gradmill_options INTERFACE Threads::Threads)
 target_compile_definitions(gradmill_options INTERFACE GRADMILL_VERSION="${PROJECT_VERSION}")
 # A timestamp in clang's precompiled headers would defeat ccache.
 target_compile_options(gradmill_options INTERFACE
@@ -47,6 +50,9 @@ target_compile_options(gradmill_warnings INTERFACE -Wall -Wextra -Wpedantic -Wsh
                        -Wnon-virtual-dtor -Wold-style-cast)
 # g++ 12 sees overlaps in inlined std::string concatenation that are not there (GCC PR 105651).
 target_compile_options(gradmill_warnings INTERFACE $<$<CXX_COMPILER_ID:GNU>:-Wno-restrict>)
+# From version 13, g++ suspects every function that takes a temporary and returns a reference (GCC PR 107532).
+target_compile_options(gradmill_warnings INTERFACE
+  $<$<AND:$<CXX_COMPILER_ID:GNU>,$<VERSION_GREATER_EQUAL:$<CXX_COMPILER_VERSION>,13>>:-Wno-dangling-reference>)
 # clang applies both more widely than g++, and reports shadowing across the sources of a batch.
 target_compile_options(gradmill_warnings INTERFACE
                        $<$<CXX_COMPILER_ID:Clang>:-Wno-sign-conversion;-Wno-shadow>)

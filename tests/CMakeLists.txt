@@ -145,14 +145,14 @@ if(configuration STREQUAL "release")
   if(TARGET gradmill_kernels_avx512)
     add_test(NAME older_cpus COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/system/older_cpus.sh
              ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR})
-    set_tests_properties(older_cpus PROPERTIES LABELS system COST 10 TIMEOUT 300)
+    set_tests_properties(older_cpus PROPERTIES LABELS system COST 10 TIMEOUT 300 SKIP_RETURN_CODE 77)
   endif()
   add_test(NAME completion COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/system/completion.sh
            ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR})
   set_tests_properties(completion PROPERTIES LABELS system TIMEOUT 120)
   add_test(NAME man_pages COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/system/man_pages.sh
            ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR})
-  set_tests_properties(man_pages PROPERTIES LABELS system TIMEOUT 60)
+  set_tests_properties(man_pages PROPERTIES LABELS system TIMEOUT 60 SKIP_RETURN_CODE 77)
   add_test(NAME quickstart COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/system/quickstart.sh
            ${PROJECT_SOURCE_DIR})
   set_tests_properties(quickstart PROPERTIES PROCESSORS 2 COST 100 TIMEOUT 300 LABELS system)

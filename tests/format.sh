@@ -2,7 +2,7 @@
 # Fails unless every source is formatted. usage: tests/format.sh SOURCE_DIR
 set -euo pipefail
 cd "$1"
-if [[ $(clang-format --version) =~ version\ ([0-9]+) ]] && [ "${BASH_REMATCH[1]}" != 14 ]; then
+if [[ $(clang-format --version 2>&1) != *"version 14."* ]]; then
   echo "skipped: the sources follow clang-format 14, which Debian 12 has; other versions format them differently"
   exit 77
 fi

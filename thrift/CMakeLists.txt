@@ -22,24 +22,26 @@ set(description "${generated}/wire/description.cc")
 list(APPEND commands
      COMMAND ${CMAKE_COMMAND} "-DCOMPILER=${THRIFT_COMPILER}" "-DWORK=${generated}/described" "-DTO=${description}"
              -P "${CMAKE_CURRENT_SOURCE_DIR}/embed.cmake")
+set(edit "${CMAKE_CURRENT_SOURCE_DIR}/edit.sh")
 # A peer can send any i32 as an enum value. Give enums a fixed underlying type, because out-of-range
 # values are otherwise undefined behaviour. src/wire asserts the underlying type.
-list(APPEND commands COMMAND sed -i "s/^  enum type {/  enum type : std::int32_t {/"
+list(APPEND commands COMMAND "${edit}" "s/^  enum type {/  enum type : int {/"
      "${generated}/wire/common_types.h" "${generated}/wire/coordinator_types.h"
      "${generated}/wire/node_types.h" "${generated}/wire/web_types.h")
 # Remove each service's ConcurrentClient, which is unused and takes seconds to compile.
-list(APPEND commands COMMAND sed -i "/ConcurrentClient::/,$c}}"
+list(APPEND commands COMMAND "${edit}" "/ConcurrentClient::/,$c}}"
      "${generated}/wire/CoordinatorService.cpp" "${generated}/wire/NodeService.cpp")
 # Remove the generated swap() functions to save compile time; std::swap is sufficient.
-list(APPEND commands COMMAND sed -i -e "/^void swap(.*{$/,/^}/d" -e "/^void swap(/d" ${sources} ${headers})
+list(APPEND commands COMMAND "${edit}" "/^void swap(.*{$/,/^}/d" ${sources}
+                     COMMAND "${edit}" "/^void swap(/d" ${headers})
 # Remove field-by-field struct printing to save compile time; src/wire/json.h replaces it.
 # Exceptions still print their message.
-list(APPEND commands COMMAND sed -i "/^  out << .*to_string(/{/\"message=\"/!d}" ${sources})
+list(APPEND commands COMMAND "${edit}" "/^  out << .*to_string(/{/\"message=\"/!d}" ${sources})
 # Delete the precompiled header that includes the old types. ccache would otherwise hash that file instead of the new
 # headers, and could return the result of a different change to the same IDL.
 list(APPEND commands COMMAND ${CMAKE_COMMAND} -E rm -f
      "${PROJECT_BINARY_DIR}/src/CMakeFiles/gradmill_headers_COLD.dir/cmake_pch.hxx.gch")
-add_custom_command(OUTPUT ${sources} ${headers} "${description}" DEPENDS ${idl_files} embed.cmake
+add_custom_command(OUTPUT ${sources} ${headers} "${description}" DEPENDS ${idl_files} edit.sh embed.cmake
                    COMMAND ${CMAKE_COMMAND} -E make_directory "${generated}/wire" ${commands}
                    VERBATIM)
 

@@ -77,6 +77,11 @@ def test_the_client_loads_xgboost_only_to_grow_trees(machine):
     name = next(word for word in libraries.split() if word.startswith("libxgboost"))
     (machine.directory / name).touch()  # Hides the library behind a file that cannot be loaded.
 
+    if "RPATH" in subprocess.check_output(
+        ["readelf", "-d", machine.programs / "client"], text=True
+    ):
+        pytest.skip("conda-forge's compiler sets a search path that precedes LD_LIBRARY_PATH")
+
     def without_xgboost(*arguments):
         return machine.run("gradmill", *arguments, LD_LIBRARY_PATH=str(machine.directory))
 

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <utility>
+#include <vector>
 
 namespace gradmill {
 
@@ -36,5 +37,9 @@ class Descriptor {
  private:
   int fd_;
 };
+
+/// Lists the descriptors above the standard streams that a new program would inherit, because some
+/// libraries open their sockets without close-on-exec. Older systems lack close_range().
+[[nodiscard]] std::vector<int> inheritable_descriptors();
 
 }  // namespace gradmill

@@ -149,9 +149,10 @@ std::string destination_problem(const std::string& path, const std::optional<str
 
 /// Returns why renaming over the regular file `path` would fail, or an empty string.
 std::string rename_problem(const std::string& path) {
+  constexpr std::uint64_t kMountRoot = 0x2000;  // STATX_ATTR_MOUNT_ROOT, from Linux 5.8 on.
   struct statx status {};
   if (::statx(AT_FDCWD, path.c_str(), AT_SYMLINK_NOFOLLOW, 0, &status) == 0 &&
-      (status.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0) {
+      (status.stx_attributes & kMountRoot) != 0) {
     return "it is a mount point";
   }
   // rmdir() never removes a file, but it makes the same permission checks as rename() first.

@@ -1,5 +1,7 @@
 #include "blob/s3_transport.h"
 
+#include <unistd.h>
+
 #include <array>
 #include <exception>
 #include <new>
@@ -88,12 +90,27 @@ HeaderList request_headers(const S3Config& config, const S3Request& request) {
   return headers;
 }
 
+/// Returns the path of the system's trusted certificates, or an empty string. The default of
+/// libcurl is a path on the machine that built it, which is wrong in a wheel.
+std::string find_system_ca_bundle() {
+  for (const char* const path : {"/etc/ssl/certs/ca-certificates.crt",  // Debian, Ubuntu, Arch
+                                 "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem",  // Red Hat
+                                 "/etc/ssl/ca-bundle.pem"}) {                          // SUSE
+    if (::access(path, R_OK) == 0) {
+      return path;
+    }
+  }
+  return "";
+}
+
 void set_connection_options(CURL* handle, const S3Config& config) {
   set_option(handle, CURLOPT_AWS_SIGV4, ("aws:amz:" + config.region + ":s3").c_str());
   set_option(handle, CURLOPT_USERNAME, config.access_key_id.c_str());
   set_option(handle, CURLOPT_PASSWORD, config.secret_access_key.c_str());
-  if (!config.ca_bundle.empty()) {
-    set_option(handle, CURLOPT_CAINFO, config.ca_bundle.c_str());
+  static const std::string system_bundle = find_system_ca_bundle();
+  if (const std::string& bundle = config.ca_bundle.empty() ? system_bundle : config.ca_bundle;
+      !bundle.empty()) {
+    set_option(handle, CURLOPT_CAINFO, bundle.c_str());
   }
   set_option(handle, CURLOPT_USERAGENT, "gradmill/" GRADMILL_VERSION);
   set_option(handle, CURLOPT_NOSIGNAL, 1L);

@@ -9,7 +9,7 @@ gradmill_sources(gradmill_model_rows
           read/array_columns.cc read/array_table.cc read/byte_input.cc read/gzip_reader.cc read/raw_rows.cc
           read/csv/line_filter.cc read/csv/text_buffer.cc read/csv/text_input.cc read/csv/text_table.cc
           read/formats/arrow_table.cc
-  LINK PkgConfig::Utf8proc ZLIB::ZLIB)
+  LINK Iconv::Iconv PkgConfig::Utf8proc ZLIB::ZLIB)
 gradmill_sources(gradmill_model_schema
   SOURCES encode/encoder_text.cc encode/input_cells.cc
           profile/column_profile.cc profile/column_roles.cc profile/column_typing.cc profile/diagnostics.cc

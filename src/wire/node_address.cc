@@ -1,6 +1,7 @@
 #include "wire/node_address.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "base/plain_text.h"
 #include "protocol/node_filter.h"

@@ -48,6 +48,7 @@ int spawn(pid_t& id, SubprocessOptions& options, int channel, int errors) {
   std::ranges::transform(
       options.command, arguments.begin(), [](std::string& word) { return word.data(); });
   const std::vector<char*> variables = child_environment(options.inherited, options.variables);
+  const std::vector<int> inheritable = inheritable_descriptors();
 
   posix_spawn_file_actions_t files;
   ::posix_spawn_file_actions_init(&files);
@@ -58,9 +59,12 @@ int spawn(pid_t& id, SubprocessOptions& options, int channel, int errors) {
       ::posix_spawn_file_actions_addopen(&files, stream, "/dev/null", O_RDWR, 0);
     }
   }
-  // Some libraries open their sockets without close-on-exec.
-  int error = ::posix_spawn_file_actions_addclosefrom_np(
-      &files, std::max(options.channel, STDERR_FILENO) + 1);
+  int error = 0;
+  for (const int fd : inheritable) {
+    if (error == 0 && fd != options.channel) {
+      error = ::posix_spawn_file_actions_addclose(&files, fd);
+    }
+  }
   posix_spawnattr_t attributes;
   ::posix_spawnattr_init(&attributes);
   ::posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK);  // Unblocks all signals.

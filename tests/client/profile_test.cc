@@ -182,6 +182,9 @@ TEST(ProfileTable, ShowsFirstAndLastRoundsAndAllInJson) {
 }
 
 TEST(ProfilePlot, RendersTitleWithSpecialCharacters) {
+  if (std::system("command -v gnuplot >/dev/null") != 0) {
+    GTEST_SKIP() << "gnuplot is not installed";
+  }
   const wire::GetJobResponse job = job_of({10, 10});
   std::vector<wire::RoundReport> rounds;
   for (std::int32_t n = 1; n <= 1000; ++n) {

@@ -21,6 +21,8 @@ MIB = 1 << 20
 class FullDisk(unittest.TestCase):
     def test_alert_rules(self):
         promtool = ROOT / "build/prometheus/promtool"
+        if not promtool.exists():
+            self.skipTest("conda-forge's Prometheus has no promtool")
         run([promtool, "check", "rules", RULES])
         run([promtool, "test", "rules", Path(__file__).with_name("alerts_test.yml")])
 

@@ -102,6 +102,11 @@ class Upgrade(unittest.TestCase):
         place.leader()
         place.add_node(task_delay=None)
 
+        # The fixture was made with Debian 12's XGBoost. With another, the paused job could end with other bits.
+        paused = client("job", "show", "paused")
+        can_resume = paused["reason"] != "kernel_changed" or "xgboost-1.7.4" in paused["message"]
+        if not can_resume:
+            expected["jobs"]["paused"] = "failed"
         self.assertEqual(client("gc")["jobs"], [])
         self.assertEqual({job["job_id"]: job["state"] for job in client("job", "list")}, expected["jobs"])
         for job, digest in expected["hashes"].items():
@@ -117,8 +122,9 @@ class Upgrade(unittest.TestCase):
             self.assertEqual(client("predict", model, "orders.csv")["predictions"][:5], predictions)
         self.assertEqual(client("file", "put", "orders.csv", "deleted.csv")["files"][0]["version"], 2)
 
-        client("job", "resume", "paused")
-        self.assertEqual(client("job", "follow", "paused")["parameters_sha256"], expected["paused_hash"])
+        if can_resume:
+            client("job", "resume", "paused")
+            self.assertEqual(client("job", "follow", "paused")["parameters_sha256"], expected["paused_hash"])
         client("file", "rm", "scores.csv")
         self.assertEqual(client("gc")["jobs"], ["saved"])
 

@@ -97,6 +97,8 @@ TYPED_TEST(EigenKernelTest, IsBitIdenticalForAnyThreadCount) {
 TYPED_TEST(EigenKernelTest, MatchesTheGoldenHashOfItsKernelId) {
   using Hashes = std::pair<std::string, std::string>;  // In float and in double.
   const std::map<std::string, Hashes> golden = {
+      {"eigen-3.5.0-sse2", {"e24150929da2c4e2", "30b820bcafa6dcf4"}},  // Eigen 5.0 calls itself so.
+      {"eigen-3.5.0-avx2", {"b885279833d446f7", "f0d878b386784ab7"}},
       {"eigen-3.4.0-sse2", {"f417403311993ca9", "30b820bcafa6dcf4"}},
       {"eigen-3.4.0-avx2", {"43bf2cefef4408ea", "f0d878b386784ab7"}},
       {"eigen-3.4.0-avx512", {"405024e3009db8c8", "ee0fa85e337ffcf4"}}};

@@ -309,7 +309,8 @@ TEST(ParallelFor, AWorkerOnTheCallersCoreWakesAnother) {
       std::latch all_started(3);
       coarse_parallel_for(3, 3, [&](std::size_t /*i*/, int worker) {
         if (worker > 0) {
-          helpers.at(static_cast<std::size_t>(worker - 1)) = ::gettid();
+          helpers.at(static_cast<std::size_t>(worker - 1)) =
+              static_cast<pid_t>(::syscall(SYS_gettid));
         }
         all_started.arrive_and_wait();
       });

@@ -174,12 +174,14 @@ TEST_P(BoostedTrees, ResumeOnAnyThreadWithTheSameResult) {
 }
 
 TEST_P(BoostedTrees, TrainToAKnownChecksum) {
-  if (xgboost_version() != "1.7.4") {
+  const std::map<std::string, std::map<std::uint32_t, std::uint64_t>> known = {
+      {"1.7.4", {{0, 5964529178678607487U}, {2, 15290609702874746577U}, {3, 8642177217359087815U}}},
+      {"3.4.2",
+       {{0, 14371040036585564896U}, {2, 14674756528658954295U}, {3, 1289865883608856346U}}}};
+  if (!known.contains(xgboost_version())) {
     GTEST_SKIP() << "no checksums are recorded for XGBoost " << xgboost_version();
   }
-  const std::map<std::uint32_t, std::uint64_t> known = {
-      {0, 5964529178678607487U}, {2, 15290609702874746577U}, {3, 8642177217359087815U}};
-  EXPECT_EQ(checksum(fit().training.delta), known.at(GetParam()));
+  EXPECT_EQ(checksum(fit().training.delta), known.at(xgboost_version()).at(GetParam()));
 }
 
 TEST_P(BoostedTrees, HeldOutLabelsDoNotReachTheTrees) {

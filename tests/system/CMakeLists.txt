@@ -35,7 +35,7 @@ if(NOT GRADMILL_SANITIZE)
 endif()
 gradmill_test(system_test system
   SOURCES ${sources}
-  LINK gradmill_system gradmill_test_certificates gradmill_test_mounts SQLite::SQLite3)
+  LINK gradmill_system gradmill_test_certificates gradmill_test_mounts PkgConfig::Sqlite)
 target_compile_definitions(system_test PRIVATE
   GRADMILL_END_AT_RESULT="$<TARGET_FILE:gradmill_end_at_result>"
   GRADMILL_STRIKE_AT="$<TARGET_FILE:gradmill_strike_at>")

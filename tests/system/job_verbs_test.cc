@@ -62,6 +62,9 @@ TEST(JobVerbs, ShowWhatHappenedToAJob) {
 }
 
 TEST(JobVerbs, ProfileAccountsForAllTime) {
+  if (std::system("command -v gnuplot >/dev/null") != 0) {
+    GTEST_SKIP() << "gnuplot is not installed";
+  }
   const Cluster cluster;
   ASSERT_EQ(hash_of(cluster.train(with(short_job(), {"--id", "one"}))).size(), 64U);
   const ScratchDirectory directory;

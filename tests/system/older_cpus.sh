@@ -3,6 +3,7 @@
 # (Nehalem), the programs start and train the same weights as on this machine.
 # usage: older_cpus.sh SOURCE_DIR BUILD_DIR
 set -euo pipefail
+command -v qemu-x86_64 >/dev/null || { echo "skipped: QEMU is not installed" && exit 77; }
 bin=$2/bin
 directory=$(mktemp -d)
 trap 'rm -rf "$directory"' EXIT

@@ -13,6 +13,7 @@
 #include "base/spilled_bytes.h"
 #include "model/formats/error_of.h"
 #include "table/encode/encoder.h"
+#include "table/peak_memory.h"
 #include "table/table_file.h"
 
 namespace gradmill::table {
@@ -117,11 +118,15 @@ TEST(Cells, SpillToDiskAndRemainAppendable) {
   for (std::size_t row = 0; row < plain.size(); ++row) {
     plain[row] = Cell::of_number(std::sqrt(row));
   }
-  const std::size_t before = ::mallinfo2().uordblks;
+  const auto heap_bytes = [] {
+    ::malloc_trim(0);
+    return uses_glibc_allocator() ? process_status_bytes("RssAnon:") : 0;
+  };
+  const std::size_t before = heap_bytes();
   const Cells start{std::span<const Cell>(plain).first(400'000)};
   Cells all = start;
   all.append(std::span(plain).subspan(start.size()));
-  EXPECT_LT(::mallinfo2().uordblks, before + all.bytes() / 10);
+  EXPECT_LT(heap_bytes(), before + all.bytes() / 10);
   EXPECT_TRUE(are_same_cells(all, plain));
   plain.resize(400'000);
   EXPECT_TRUE(are_same_cells(start, plain));

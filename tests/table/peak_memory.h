@@ -21,7 +21,13 @@ inline std::size_t process_status_bytes(const std::string& name) {
 
 /// Returns whether glibc's allocator is in use. Sanitizer allocators quarantine freed memory, which
 /// makes peak measurements meaningless.
-inline bool uses_glibc_allocator() { return ::mallinfo2().arena > 0; }
+inline bool uses_glibc_allocator() {
+#ifdef __SANITIZE_ADDRESS__
+  return false;
+#else
+  return true;
+#endif
+}
 
 /// Runs `work` and returns the increase in the peak resident set size, in bytes.
 inline double peak_memory_of(const auto& work) {

@@ -63,7 +63,8 @@ class Prometheus(Case):
         self.ok("POST nodes", {"node": self.node.address.replace("127.0.0.1", "localhost")})
         eventually(lambda: self.ok("GET /metrics").count(b"node_up{") == 1, 30)
         text = self.ok("GET /metrics")
-        subprocess.run([ROOT / "build/prometheus/promtool", "check", "metrics"], input=text, check=True)
+        if (promtool := ROOT / "build/prometheus/promtool").exists():  # conda-forge's Prometheus lacks it.
+            subprocess.run([promtool, "check", "metrics"], input=text, check=True)
         for name in """jobs{state="succeeded"}|jobs_completed_total{kind="ensemble",result="succeeded"}|node_up{node=
                        |round_duration_seconds_count{phase="validate"}|validation_error{model="fruit"}|rpc_retries_total
                        |node_load_probability{node=|inference_queue_duration_seconds_bucket|inference_batch_size_sum

@@ -29,7 +29,7 @@ class HostileBytes(Case):
     def test_malformed_request_closes_only_its_connection(self):
         self.start(nodes=0)
         smuggled = b"\r\n0\r\n\r\n" + GET + b"\r\n"
-        for sent, wanted in [
+        for sent, *wanted in [
             (POST + b"Content-Length: 5\r\nTransfer-Encoding: chunked\r\n" + smuggled, 400),
             (POST + b"Transfer-Encoding: chunked\r\nContent-Length: 5\r\n" + smuggled, 400),
             (POST + b"Content-Length: 5\r\nContent-Length: 0\r\n" + smuggled, 400),
@@ -39,7 +39,7 @@ class HostileBytes(Case):
             (POST + b"Content-Length: -1\r\n\r\n", 400),
             (POST + b"Content-Length: 18446744073709551621\r\n" + smuggled, 400),
             (CHUNKED + b"fffffffffffffffff\r\n", 400),
-            (CHUNKED + b"1;" + b"x" * 100_000, 431),
+            (CHUNKED + b"1;" + b"x" * 100_000, 400, 431),  # It depends on the version of Beast.
             (CHUNKED + b'%x;a="\n"\r\n%s\r\n0\r\n\r\n' % (len(fruit()), fruit()) + b"\0", 400),
             (GET + b"Host: other\r\n\r\n", 400),
             (b"GET /livez HTTP/1.0\r\n\r\n", 400),
@@ -59,7 +59,7 @@ class HostileBytes(Case):
             (UPGRADE.replace(b"Key", b"Lock"), 400),
         ]:
             with self.subTest(sent[:120]), self.memory_grows_below(10):
-                self.assertEqual(statuses(self.connect(sent)), [wanted])
+                self.assertIn(statuses(self.connect(sent)), [[status] for status in wanted])
         for frame in (b"\x82\xff\x7f" + b"\xff" * 99, b"\x81\x01x", b"\x8f\x80mask"):
             peer = self.connect(UPGRADE)
             self.assertEqual(peer.recv(12), b"HTTP/1.1 101")

@@ -80,10 +80,19 @@ def _exit_on_hangup(channel: socket.socket) -> None:
     os._exit(0)
 
 
+def _close_leaked_descriptors() -> None:
+    """Close what another thread of the parent opened while it was starting this process."""
+    for descriptor in map(int, os.listdir("/proc/self/fd")):
+        with suppress(OSError):
+            if descriptor > _CHANNEL_DESCRIPTOR and os.get_inheritable(descriptor):
+                os.close(descriptor)
+
+
 def main() -> None:
     """Serve requests until the parent closes the socket."""
     for number in signal.SIGINT, signal.SIGHUP:  # The parent handles the terminal's signals.
         signal.signal(number, signal.SIG_IGN)
+    _close_leaked_descriptors()
     # A worker occupies one slot of a node.
     os.environ.update(OMP_NUM_THREADS="1", OPENBLAS_NUM_THREADS="1", TOKENIZERS_PARALLELISM="false")
     channel = socket.socket(fileno=_CHANNEL_DESCRIPTOR)

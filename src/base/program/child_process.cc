@@ -93,8 +93,9 @@ std::string sibling_executable(const std::string& name) {
 
 void replace_process(std::vector<std::string> words, std::vector<std::string> variables) {
   append_environment(variables);
-  // Some libraries open their sockets without close-on-exec.
-  ::close_range(STDERR_FILENO + 1, ~0U, CLOSE_RANGE_CLOEXEC);
+  for (const int fd : inheritable_descriptors()) {
+    ::fcntl(fd, F_SETFD, FD_CLOEXEC);
+  }
   ::execve(words.front().c_str(), pointers_to(words).data(), pointers_to(variables).data());
   throw Error(ErrorCode::kFailed,
               words.front() + " cannot be started: " + std::generic_category().message(errno));

@@ -3,6 +3,7 @@
 #include <future>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "client/adapter/thrift_channel.h"
 #include "protocol/job_priority.h"

@@ -10,6 +10,7 @@
 
 #include <fmt/core.h>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "base/plain_text.h"
 #include "client/report/formatting.h"

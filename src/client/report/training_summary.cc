@@ -1,6 +1,7 @@
 #include "client/report/training_summary.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "client/report/candidate_table.h"
 #include "client/report/formatting.h"

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "coordinator/scheduler/job_lifecycle.h"
 #include "job/planted.h"

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "coordinator/scheduler/attempts.h"
 #include "coordinator/scheduler/capacity.h"

@@ -5,4 +5,4 @@ gradmill_sources(gradmill_coordinator_store
           store.cc sql/connection.cc sql/connection_pool.cc sql/database.cc sql/document_table.cc
           sql/lease.cc sql/postgresql.cc sql/schema.cc sql/sqlite.cc
           blob_garbage.cc blob_parts.cc chunk_repacking.cc job_data.cc
-  LINK PostgreSQL::PostgreSQL SQLite::SQLite3)
+  LINK PostgreSQL::PostgreSQL PkgConfig::Sqlite)

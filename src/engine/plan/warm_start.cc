@@ -164,8 +164,9 @@ void WarmStart::inherit_architecture(TrainingOptions& options) const {
   const ml::Topology& topology = networks_.front()->spec().topology;
   const std::vector<std::uint32_t> hidden(topology.units.begin() + 1, topology.units.end() - 1);
   if (!options.given.insert("hidden").second && options.hidden != hidden) {
-    ml::Topology asked = {{topology.features(), topology.outputs()}};
-    asked.units.insert(asked.units.begin() + 1, options.hidden.begin(), options.hidden.end());
+    ml::Topology asked = {options.hidden};
+    asked.units.insert(asked.units.begin(), topology.features());
+    asked.units.push_back(topology.outputs());
     throw_conflict("the topology " + topology_text(topology) + ", but the job uses " +
                    topology_text(asked));
   }

@@ -59,6 +59,11 @@ class RequestParser final : public beast::http::basic_parser<true> {
     }
     request_.headers.emplace_back(lower_case(name), value);
   }
+  // Newer releases of Beast pass trailers here instead, so this cannot be marked `override`.
+  void on_trailer_field_impl(beast::http::field,
+                             beast::string_view,
+                             beast::string_view,
+                             error_code&) {}  // NOLINT
   std::size_t on_body_impl(beast::string_view chunk, error_code& /*error*/) override {
     sink_(chunk);
     return chunk.size();

@@ -29,7 +29,7 @@ onnx::ModelProto checked(const ModelFile& model) {
   EXPECT_NO_THROW(onnx::checker::check_model(file));
   onnx::ModelProto inferred = file;
   EXPECT_NO_THROW(onnx::shape_inference::InferShapes(
-      inferred, onnx::OpSchemaRegistry::Instance(), {true, 1, false}));
+      inferred, onnx::OpSchemaRegistry::Instance(), onnx::ShapeInferenceOptions{true, 1, false}));
   return file;
 }
 
