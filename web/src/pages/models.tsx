@@ -123,7 +123,7 @@ function Usage({ version }: { version: string }) {
   const url = `${location.origin}/api/v1/predictions${takesImage ? `?model=${encodeURIComponent(version)}` : ""}`;
   const curlBody = takesImage
     ? "-H 'Content-Type: image/jpeg' --data-binary @photo.jpg"
-    : `--json '${body.replaceAll("'", "'\\''")}'`;
+    : `-H 'Content-Type: application/json' -d '${body.replaceAll("'", "'\\''")}'`;
   const python = [
     `import json, ${has_users ? "os, " : ""}urllib.request`,
     takesImage ? 'body = open("photo.jpg", "rb").read()' : `body = json.dumps(${body}).encode()`,

@@ -54,7 +54,7 @@ function Usage({ model, hasToken }: { model: Api["ModelColumns"]; hasToken: bool
         text={
           model.backbone?.input === "image"
             ? `${curl} -F file=@first.jpg -F file=@second.jpg`
-            : `${curl} --json '${JSON.stringify(record, null, 2).replaceAll("'", "\\u0027")}'`
+            : `${curl} -H 'Content-Type: application/json' -d '${JSON.stringify(record, null, 2).replaceAll("'", "\\u0027")}'`
         }
       />
       <p class="hint">
