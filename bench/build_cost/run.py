@@ -38,6 +38,7 @@ class Clone:
     """A fresh checkout of one commit in `scratch`, with a compiler that logs its translation units."""
 
     def __init__(self, commit: str, scratch: Path) -> None:
+        commit, _, toolchain = commit.partition(":")
         self.scratch, self.root, self.units = scratch, scratch / "clone", scratch / "units.jsonl"
         run(["git", "clone", "--quiet", "--no-checkout", str(ROOT), str(self.root)])
         run(["git", "-C", str(self.root), "checkout", "--quiet", commit])
@@ -46,7 +47,8 @@ class Clone:
         compiler = scratch / "c++"
         compiler.write_text(f'#!/bin/sh\nexec {shlex.join(timer)} {os.environ.get("CXX", "c++")} "$@"\n')
         compiler.chmod(0o755)
-        self.environment = os.environ | {"CXX": str(compiler), "CCACHE_DISABLE": "1", "PIP_NO_CACHE_DIR": "1"}
+        self.environment = os.environ | {"CXX": str(compiler), "CCACHE_DISABLE": "1", "PIP_NO_CACHE_DIR": "1",
+                                         "GRADMILL_TOOLCHAIN": toolchain}
         self.environment.pop("PYTHONPATH", None)  # It points into the checkout that runs this benchmark.
 
     def cpu_seconds(self, script: str, *arguments: str) -> float:
@@ -63,6 +65,8 @@ class Clone:
 
 def quickstart(clone: Clone) -> Iterator[Measurement]:
     yield Measurement("quickstart", clone.cpu_seconds("scripts/quickstart"), "s")
+    if not clone.units.exists():  # The conda-forge toolchain chooses its own compiler.
+        return
     units = [json.loads(line) for line in clone.units.read_text().splitlines()]
     total = sum(unit["seconds"] for unit in units)
     slowest, largest = (max(units, key=lambda unit: unit[field]) for field in ("seconds", "bytes"))
@@ -95,15 +99,18 @@ def measure(commit: str, options: argparse.Namespace) -> Iterator[Measurement]:
 
 
 def resolve(name: str) -> str:
+    name, colon, toolchain = name.partition(":")
     try:
-        return run(["git", "rev-parse", "--short", "--verify", "--end-of-options", f"{name}^{{commit}}"]).stdout.strip()
+        commit = run(["git", "rev-parse", "--short", "--verify", "--end-of-options", f"{name}^{{commit}}"]).stdout.strip()
+        return commit + colon + toolchain
     except Failed as error:
         raise argparse.ArgumentTypeError(f"'{name}' is not a commit") from error
 
 
 def main() -> int:
     parser = argparse.ArgumentParser("scripts/bench --build", description=__doc__)
-    parser.add_argument("commits", nargs="*", type=resolve, metavar="COMMIT", help="default: HEAD")
+    parser.add_argument("commits", nargs="*", type=resolve, metavar="COMMIT[:TOOLCHAIN]",
+                        help="such as HEAD:conda; default: HEAD")
     parser.add_argument("--test", action="store_true", help="also measure scripts/test after the quickstart")
     parser.add_argument("--install", action="store_true",
                         help="also measure scripts/install after the quickstart, in the commits that have it")

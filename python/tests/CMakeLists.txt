@@ -33,19 +33,7 @@ add_test(NAME python.lint COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/lint.sh" --no-typ
 add_test(NAME python.types COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/lint.sh")
 gradmill_suite(lint TESTS python.types)
 
-# gradmill_installation_test(NAME SUITE COMMAND…): a test that installs the wheel in $GRADMILL_WHEEL, and its
-# dependencies from PyPI.
-function(gradmill_installation_test name suite)
-  add_test(NAME python.${name} WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}"
-           COMMAND python/tests/wheel/with_wheel.sh "${PROJECT_BINARY_DIR}" ${ARGN})
-  set_tests_properties(python.${name} PROPERTIES TIMEOUT 2400)
-  gradmill_suite(${suite} TESTS python.${name})
-endfunction()
-gradmill_installation_test(wheel.oldest wheel python/tests/wheel/minimal_system.sh)
-gradmill_installation_test(wheel.newest wheel python/tests/wheel/newest_python.sh)
-gradmill_installation_test(extras extras "${python}" -B -m pytest python/tests/wheel/extras.py)
-
-# scripts/install builds in build/release, so nothing else may run meanwhile.
-add_test(NAME python.install WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}" COMMAND python/tests/wheel/install.sh)
-set_tests_properties(python.install PROPERTIES TIMEOUT 1200 RUN_SERIAL ON)
-gradmill_suite(wheel TESTS python.install)
+add_test(NAME python.extras WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}"
+         COMMAND python/tests/wheel/with_wheel.sh "${PROJECT_BINARY_DIR}" "${python}" -B -m pytest python/tests/wheel/extras.py)
+set_tests_properties(python.extras PROPERTIES TIMEOUT 2400)
+gradmill_suite(extras TESTS python.extras)

@@ -69,11 +69,15 @@ class Buildah:
     def __call__(self, *arguments):
         return run([*self.command, *arguments], timeout=BUILD_SECONDS).strip()
 
-    def build(self, package, base, *options):
-        """Builds IMAGE from the Dockerfile, with the file `package` in dist/ and the tree `base` as base image."""
+    def import_base(self, base):
+        """Makes the tree `base` the image localhost/base."""
         container = self("from", "scratch")
         self("add", container, base, "/")
         self("commit", "--rm", container, "localhost/base")
+
+    def build(self, package, base, *options):
+        """Builds IMAGE from the Dockerfile, with the file `package` in dist/ and the tree `base` as base image."""
+        self.import_base(base)
         shutil.copytree(ROOT / "python", self.context / "python")
         for name in ("Dockerfile", ".dockerignore", "pyproject.toml"):
             shutil.copy(ROOT / name, self.context)

@@ -2,6 +2,7 @@
 
 import contextlib
 import os
+import shutil
 import subprocess
 from pathlib import Path
 
@@ -15,12 +16,13 @@ RESOLVER = "nameserver 10.0.2.3\n"  # slirp4netns forwards this address to the r
 
 
 @contextlib.contextmanager
-def user_in_sandbox(scratch, system=Path("/"), checkout=ROOT, **variables):
+def user_in_sandbox(scratch, system=Path("/"), checkout=ROOT, account=None, **variables):
     """Yields a user in the root directory of the repository. Needs root.
 
     The sandbox has its own processes, ports and mounts, and can connect to the outside, to download models and packages.
     Changes to the repository go to an overlay, and are discarded. `system` is the root directory of another Linux system
-    to run in, and `checkout` the repository's path there. `scratch` is an empty directory.
+    to run in, and `checkout` the repository's path there. `scratch` is an empty directory. In another system, the user
+    is root unless `account` is a numeric ID.
     """
     (scratch / "hosts").write_text(HOSTS)
     (scratch / "resolv.conf").write_text(RESOLVER)
@@ -29,8 +31,13 @@ def user_in_sandbox(scratch, system=Path("/"), checkout=ROOT, **variables):
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as sandbox:
         assert sandbox.stdout.readline() == "ready\n", "the sandbox did not start; it needs root"
         (init,) = psutil.Process(sandbox.pid).children()
-        enter = ["nsenter", f"--target={init.pid}", *namespaces, *(["chroot", system] if system != Path("/") else [])]
+        enter = ["nsenter", f"--target={init.pid}", *namespaces, *([shutil.which("chroot"), system] if system != Path("/") else [])]
         files = Path(f"/proc/{init.pid}/root{system}{checkout}")
+        if account:
+            enter.insert(-1, f"--userspec={account}:{account}")
+            (scratch / "home/tmp").mkdir(parents=True)
+            for directory in (scratch, scratch / "home", scratch / "home/tmp", files):
+                os.chown(directory, account, account)
         variables["TMPDIR"] = "/dev/shm"  # PostgreSQL runs as another user, who cannot enter `scratch`.
         with outbound_network(init.pid), User(scratch / "home", checkout, files=files, enter=enter, **variables) as user:
             yield user

@@ -31,7 +31,7 @@ class User(contextlib.ExitStack):
         super().__init__()
         self.home, self.files = home, files or directory
         self._directory, self._enter = directory, enter
-        (home / "tmp").mkdir(parents=True)
+        (home / "tmp").mkdir(parents=True, exist_ok=True)
         (home / ".curlrc").write_text("fail-with-body\n")  # Otherwise, curl exits with 0 after any status.
         self._environment = {name: value for name, value in os.environ.items() if INHERITED.fullmatch(name)} | {
             "HOME": str(home), "TMPDIR": str(home / "tmp"), "PATH": os.environ["PATH"], "LANG": "C.UTF-8"} | variables

@@ -12,12 +12,17 @@ pip install --quiet --disable-pip-version-check "$GRADMILL_WHEEL[parquet,pretrai
   openpyxl pandas polars pytest pytest-timeout xgboost-cpu
 timeout 600 python "$root/python/tests/wheel/use_installation.py"
 
-# Two versions of XGBoost in one process must not affect each other.
-trees() { timeout 300 python "$root/python/tests/wheel/beside_xgboost.py" "$@"; }
-alone=$(trees gradmill && trees xgboost)
-for order in "gradmill xgboost" "xgboost gradmill"; do
-  together=$(trees "${order% *}" "${order#* }")
-  [ "$together" = "$alone" ]
+# Wheels with their own XGBoost, OpenMP or C++ code must not affect each other, in either import order.
+"$root/scripts/support/install-torch" python
+pip install --quiet --disable-pip-version-check lightgbm torch
+results() { timeout 300 python "$root/python/tests/wheel/beside_peers.py" "$@"; }
+own=$(results gradmill)
+for peer in lightgbm sklearn.ensemble torch xgboost; do
+  alone=$(echo "$own" && results $peer)
+  for order in "gradmill $peer" "$peer gradmill"; do
+    together=$(results "${order% *}" "${order#* }")
+    [ "$together" = "$alone" ]
+  done
 done
 
 GRADMILL_BIN=$(python -c 'import gradmill; print(gradmill.__path__[0])')/bin

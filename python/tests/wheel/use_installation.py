@@ -23,7 +23,7 @@ if "--minimal-system" in sys.argv:
     assert os.getuid() != 0
     assert not shutil.which("c++")
     assert not ctypes.util.find_library("gomp")
-    assert (resources.files("gradmill") / "licenses/libssl3.txt").is_file()
+    assert any((resources.files("gradmill") / "licenses/openssl").iterdir())
 
 assert gradmill.__version__ == metadata.version("gradmill")
 for program in ("gradmill", "gradmill-coordinator", "gradmill-node"):
@@ -35,6 +35,9 @@ X, y = load_iris(return_X_y=True)
 assert gradmill.MLPClassifier(max_iter=1000, random_state=0).fit(X, y).score(X, y) > 0.9
 local = gradmill.AutoClassifier(preset="fast", random_state=0).fit(X, y)
 local.save("iris.onnx")
+if "--minimal-system" in sys.argv:
+    with open("/proc/self/maps") as mappings:
+        assert "/usr/lib/x86_64-linux-gnu/libstdc++.so" in mappings.read()
 
 # The client must find the wheel's copy of XGBoost.
 np.savetxt("iris.csv", np.column_stack([X, y]), "%g", ",", header="a,b,c,d,species", comments="")
@@ -52,6 +55,9 @@ addresses = json.loads(text)
 assert b"gradmill" in urllib.request.urlopen(addresses["page"]).read()
 remote = gradmill.AutoClassifier(preset="fast", random_state=0, cluster=addresses["coordinator"])
 np.testing.assert_array_equal(remote.fit(X, y).predict_proba(X), local.predict_proba(X))
+if "--minimal-system" in sys.argv:
+    assert "no landlock" in output_of("gradmill", "node", "list")
+    output_of("gradmill", "predict", "iris", "iris.csv", "--output", "iris.parquet")
 cluster.terminate()
 assert cluster.wait() == 0
 

@@ -10,6 +10,7 @@ import signal
 from .process import HOST, ROOT, LaunchError, ServerGroup, run
 
 UNPACKED = ROOT / "build/postgresql"
+CONDA_PROGRAMS = ROOT / "build/conda-tests/bin"
 
 
 def find_programs(root):
@@ -30,7 +31,7 @@ class PostgreSQL(ServerGroup):
         self._fsync = fsync
 
     def _launch(self):
-        self._programs = find_programs("/") or self._copy_unpacked_programs()
+        self._programs = CONDA_PROGRAMS if CONDA_PROGRAMS.exists() else find_programs("/") or self._copy_unpacked_programs()
         self.port = self.reserve_port()
         account = {}
         if os.geteuid() == 0:  # PostgreSQL refuses to run as root.

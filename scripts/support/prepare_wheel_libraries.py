@@ -1,0 +1,117 @@
+"""Prepares the conda-forge libraries of a wheel for `auditwheel repair`, and collects their licences.
+
+usage: prepare_wheel_libraries.py CONDA_PREFIX PACKAGE_DIRECTORY LIBRARY_DIRECTORY
+
+The programs and the libraries need a newer C++ runtime than a manylinux_2_28 system has, and auditwheel never bundles
+libstdc++. This script therefore copies the libraries to LIBRARY_DIRECTORY, where libstdc++ gets a private name.
+
+The programs use only that copy. A Python process must not have two runtimes, because exceptions and locales are shared
+with other extensions. So the extension lists the system's libstdc++ first, which then supplies every symbol of the
+manylinux policy, also to the copy. The newer symbols get private version names, and always come from the copy. Red Hat's
+GCC Toolset divides the runtime in the same way.
+"""
+
+import json
+import re
+import shutil
+import struct
+import subprocess
+import sys
+from pathlib import Path
+
+from elftools.elf.elffile import ELFFile
+from elftools.elf.hash import ELFHashTable
+
+RUNTIME, PRIVATE_RUNTIME = "libstdc++.so.6", "libstdc++-gradmill.so.6"
+# For each family of symbol versions: the newest that manylinux_2_28 allows, and a private name of the same length.
+VERSIONS = {"GLIBCXX": ((3, 4, 24), "GRADCXX"), "CXXABI": ((1, 3, 11), "GRDABI")}
+# These leave no shared library behind, but their code is in the programs.
+COMPILED_IN = {"eigen", "fast_float", "libboost-headers", "libgomp", "nlohmann_json"}
+
+
+def patchelf(path, *arguments):
+    return subprocess.check_output(["patchelf", *arguments, path], text=True)
+
+
+def private_version(name):
+    """Returns the new name of a symbol version, or None if it keeps its name."""
+    family, _, number = name.partition("_")
+    if family not in VERSIONS or not re.fullmatch(r"[\d.]+", number):
+        return None
+    newest, private = VERSIONS[family]
+    return f"{private}_{number}" if tuple(map(int, number.split("."))) > newest else None
+
+
+def version_records(elf):
+    """Yields each version that a file needs or defines, with the offsets of its name and of its name's hash."""
+    strings = elf.get_section_by_name(".dynstr")["sh_offset"]
+    for section in elf.iter_sections("SHT_GNU_verneed"):
+        offset = section["sh_offset"]
+        for library, versions in section.iter_versions():
+            record = offset + library["vn_aux"]
+            for version in versions:
+                yield version.name, strings + version["vna_name"], record
+                record += version["vna_next"]
+            offset += library["vn_next"]
+    for section in elf.iter_sections("SHT_GNU_verdef"):
+        offset = section["sh_offset"]
+        for definition, names in section.iter_versions():
+            version = next(names)
+            yield version.name, strings + version["vda_name"], offset + 8  # The field vd_hash.
+            offset += definition["vd_next"]
+
+
+def use_private_runtime(path):
+    with path.open("r+b") as file:
+        for name, name_offset, hash_offset in list(version_records(ELFFile(file))):
+            if private := private_version(name):
+                file.seek(name_offset)
+                file.write(private.encode())
+                file.seek(hash_offset)
+                file.write(struct.pack("<I", ELFHashTable.elf_hash(private)))
+    patchelf(path, "--replace-needed", RUNTIME, PRIVATE_RUNTIME)
+
+
+def conda_libraries(prefix, binaries):
+    """Returns the libraries in `prefix` that the binaries load, by the names under which they are loaded."""
+    listing = subprocess.check_output(["ldd", *binaries], text=True)
+    paths = {name: Path(path).resolve() for name, path in re.findall(r"(\S+) => (/\S+)", listing)}
+    return {name: path for name, path in paths.items() if path.is_relative_to(prefix)}
+
+
+def copy_licences(prefix, libraries, directory):
+    files = {str(path.relative_to(prefix)) for path in libraries}
+    lines = ["This wheel contains code from these conda-forge packages. Their recipes name the sources.\n\n"]
+    directory.mkdir()
+    for record in sorted(prefix.glob("conda-meta/*.json")):
+        package = json.loads(record.read_text())
+        if package["name"] in COMPILED_IN or files.intersection(package["files"]):
+            lines.append(f"{record.stem}: {package['license']}\n")
+            target = directory / package["name"]
+            target.mkdir()
+            if record.with_suffix(".licenses").exists():
+                shutil.copytree(record.with_suffix(".licenses"), target, dirs_exist_ok=True)
+            for name in package["files"]:
+                if name.startswith("share/licenses/"):
+                    shutil.copy(prefix / name, target)
+    (directory / "SOURCES.txt").write_text("".join(lines))
+
+
+def main(prefix, package, copies):
+    (extension,) = package.glob("*.so")
+    binaries = [extension, *package.glob("bin/*")]
+    libraries = conda_libraries(prefix, binaries)
+    copy_licences(prefix, libraries.values(), package / "licenses")
+    copies.mkdir()
+    for name, path in libraries.items():
+        subprocess.run(["strip", "--strip-unneeded", "-o", copies / name, path], check=True)
+        use_private_runtime(copies / name)
+    patchelf((copies / RUNTIME).rename(copies / PRIVATE_RUNTIME), "--set-soname", PRIVATE_RUNTIME)
+    for path in binaries:
+        use_private_runtime(path)
+        patchelf(path, "--force-rpath", "--set-rpath", copies)
+    patchelf(extension, "--add-needed", RUNTIME)  # It becomes the first entry.
+
+
+if __name__ == "__main__":
+    main(*(Path(argument).resolve() for argument in sys.argv[1:]))
