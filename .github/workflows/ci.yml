@@ -3,17 +3,17 @@ name: CI
 on:
   push:
     branches: [main]
-    tags: ["v*"]
   pull_request:
   schedule:
     - cron: "0 3 * * 0"
+  workflow_call:
   workflow_dispatch:
 
 permissions:
   contents: read
 
 concurrency:
-  group: ${{ github.workflow }}-${{ github.ref }}
+  group: ci-${{ github.ref }}
   cancel-in-progress: true
 
 jobs:
@@ -51,21 +51,15 @@ jobs:
       - name: Install Git
         run: |
           apt-get update
-          apt-get install -y --no-install-recommends bzip2 ca-certificates git
+          apt-get install -y --no-install-recommends ca-certificates git python3-pip
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
           fetch-depth: 0  # The suite `upgrade` builds the previous release.
-      - uses: mamba-org/setup-micromamba@v2  # Some suites take programs from conda-forge.
-        with:
-          micromamba-binary-path: /usr/local/bin/micromamba
-          init-shell: none
       - run: scripts/test --suite ${{ matrix.suite }}
       - if: matrix.suite == 'standard'
-        run: |
-          scripts/package deb --from build/release
-          scripts/package wheel --from build/release
+        run: scripts/package deb --from build/release
       - if: matrix.suite == 'standard'
         uses: actions/upload-artifact@v5
         with:

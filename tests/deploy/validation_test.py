@@ -9,8 +9,8 @@ from servers.process import ROOT, run
 VALIDATORS = ROOT / "build/validators/bin"
 
 
-def test_workflow_passes_actionlint():
-    run([VALIDATORS / "actionlint", ROOT / ".github/workflows/ci.yml"])
+def test_workflows_pass_actionlint():
+    run([VALIDATORS / "actionlint", *ROOT.glob(".github/workflows/*.yml")], cwd=ROOT)
 
 
 @pytest.mark.parametrize(("service", "program"), [("coordinator", "coordinator"), ("node", "compute_node")])
