@@ -36,6 +36,7 @@ nav:
   - How-to guides:
       - how-to/install.md
       - how-to/packages.md
+      - how-to/macos-windows.md
       - how-to/train.md
       - how-to/predict.md
       - how-to/evaluate.md
@@ -69,6 +70,7 @@ nav:
       - how-to/secure.md
       - how-to/inject-faults.md
       - how-to/benchmark.md
+      - how-to/release.md
       - how-to/troubleshoot.md
   - Reference:
       - reference/options.md
