@@ -110,6 +110,8 @@ def backup(user, page):
 @guide("cluster")
 def cluster(user, page):
     inputs.shrink_letters(user.files)
+    page.follow(until="--node ada")
+    wait_for_nodes(user, 3)  # The coordinator may have started before the nodes.
     page.follow(until="make-certs")
     user.stop_servers()
     page.follow(until="# On head")
