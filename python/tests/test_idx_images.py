@@ -43,7 +43,8 @@ def test_pixels_equal_those_of_an_image_file(place):
 
 
 def test_local_and_stored_files_train_the_same_model(place):
-    assert "files_ignored" in str(place.json(f"train digits {OPTIONS}"))
+    log = place.text(f"train digits {OPTIONS}").stderr
+    assert "files ignored" in log and "warning: files ignored" not in log
     rows = place.json(f"predict digits.safetensors {TEST}")["predictions"]
     assert [row["label"] for row in rows] == ["3", "10"] * 2
     local = place.json(f"train digits --validation {TEST} {OPTIONS}")

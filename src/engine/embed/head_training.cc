@@ -200,6 +200,9 @@ TablePlan plan_image_table(const Manifest& manifest,
   failed.faulty.warn("worker_faults", "images skipped after every attempt failed", job.schema);
   std::ranges::transform(
       manifest.warnings, std::back_inserter(job.schema.warnings), decode_diagnostic);
+  if (!manifest.files.ignored.empty()) {
+    job.schema.notes.push_back(ignored_files_note(manifest.files.ignored));
+  }
   warn_of_lost_classes(manifest, embeddings, job.schema);
   return plan;
 }

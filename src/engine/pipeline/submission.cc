@@ -94,6 +94,7 @@ class JobCreator {
     }
     std::ranges::transform(
         images.warnings, std::back_inserter(manifest_.warnings), encode_diagnostic);
+    manifest_.files.ignored = std::move(images.ignored_files);
     manifest_.training_images = images.training.size();
     ItemSet all = std::move(images.training);
     std::ranges::move(images.validation, std::back_inserter(all));

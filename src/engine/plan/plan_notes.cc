@@ -76,7 +76,7 @@ Diagnostics merged_category_notes(const table::Encoder& encoder, const table::Sc
 
 void add_plan_notes(TablePlan& plan) {
   if (!plan.data.files.ignored.empty()) {
-    plan.note(ignored_files_note(plan.data.files));
+    plan.note(ignored_files_note(plan.data.files.ignored));
   }
   for (Diagnostic& diagnostic : merged_category_notes(plan.signature.encoder, plan.job.schema)) {
     plan.note(std::move(diagnostic));

@@ -68,10 +68,10 @@ DataFiles find_data_files(const DataPaths& paths, const FileSystemOf& files_of) 
   return files;
 }
 
-Diagnostic ignored_files_note(const DataFiles& files) {
+Diagnostic ignored_files_note(const std::vector<std::string>& ignored) {
   return {.code = "files_ignored",
           .message = "files ignored because they are not named like the train* files: " +
-                     std::to_string(files.ignored.size()) + ", e.g. " + files.ignored.front()};
+                     std::to_string(ignored.size()) + ", e.g. " + ignored.front()};
 }
 
 SharedBytes local_initial_model(const std::string& path) {

@@ -41,7 +41,7 @@ struct DataFiles {
     });
 
 /// Describes the ignored files, of which there must be at least one.
-[[nodiscard]] Diagnostic ignored_files_note(const DataFiles& files);
+[[nodiscard]] Diagnostic ignored_files_note(const std::vector<std::string>& ignored);
 
 /// The parsed training table, the optional validation table, and the files that they came from.
 struct DataSet {

@@ -168,9 +168,7 @@ std::optional<ImageSet> find_idx_images(const DataPaths& paths, const FileSystem
   ImageSet images = {.training = read_all(files.training)};
   images.image_size = reader.longest_side();
   images.validation = read_all(files.validation);
-  if (!files.ignored.empty()) {
-    images.warnings.push_back(ignored_files_note(files));
-  }
+  images.ignored_files = std::move(files.ignored);
   return images;
 }
 

@@ -95,6 +95,9 @@ table::Schema describe_images(const ImageSet& images) {
         {.code = "validation_images",
          .message = fmt::format("further images for validation: {}", images.validation.size())});
   }
+  if (!images.ignored_files.empty()) {
+    schema.notes.push_back(ignored_files_note(images.ignored_files));
+  }
   schema.warnings = image_set_warnings(images, counts);
   return schema;
 }

@@ -14,6 +14,8 @@ struct ImageSet {
   ItemSet validation{};
   Diagnostics warnings{};        ///< About skipped files.
   std::uint32_t image_size = 0;  ///< The longer side of IDX images; 0 for image files.
+  /// The IDX files of a directory that are not named like its training files, such as a test set.
+  std::vector<std::string> ignored_files{};
 };
 
 /// Lists the images at `paths`, or returns nullopt if they are tables. A directory holds either
