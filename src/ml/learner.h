@@ -46,7 +46,8 @@ struct FitCost {
 struct TrainedBackbone {
   std::string_view file;       ///< A model file without members. Views the fit's parameters.
   std::uint32_t features = 0;  ///< The width of its output.
-  /// After fine-tuning: `frozen_METRIC` and `fine_tuned_METRIC`, on the same held-out rows.
+  /// After fine-tuning: `frozen_METRIC` and `fine_tuned_METRIC`, on the same held-out rows. If they
+  /// are equal, the log loss decides, and is reported too.
   std::map<std::string, double> scores{};
   bool is_frozen = false;  ///< Whether it is unchanged, because fine-tuning was no better.
 };

@@ -80,6 +80,11 @@ TEST(Report, NamesTheModelThatFineTuningKept) {
             "validation error: frozen 0.2, fine-tuned 0.1; kept the fine-tuned model");
   EXPECT_EQ(fine_tuning_text({{"frozen_auc", 0.9}, {"fine_tuned_auc", 0.8}}),
             "validation auc: frozen 0.9, fine-tuned 0.8; kept the frozen model");
+  EXPECT_EQ(fine_tuning_text({{"frozen_error", 0},
+                              {"fine_tuned_error", 0},
+                              {"frozen_log_loss", 0.2},
+                              {"fine_tuned_log_loss", 0.1}}),
+            "validation log_loss: frozen 0.2, fine-tuned 0.1; kept the fine-tuned model");
   EXPECT_EQ(fine_tuning_text({{"accuracy", 0.9}}), "");
 }
 

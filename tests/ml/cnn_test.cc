@@ -214,6 +214,13 @@ TEST_F(Cnn, KeepsTheFrozenModelIfItIsBetter) {
   }
 }
 
+TEST_F(Cnn, ReportsTheLogLossIfItBreaksATie) {
+  const TrainedBackbone kept = backbone(fit(images()));
+  ASSERT_EQ(kept.scores.at("frozen_error"), kept.scores.at("fine_tuned_error"));
+  EXPECT_EQ(kept.is_frozen,
+            kept.scores.at("frozen_log_loss") <= kept.scores.at("fine_tuned_log_loss"));
+}
+
 TEST_F(Cnn, RoundsAverageTheStatisticsAndValidateOnAllShards) {
   config.source = "";
   const FitResult result = fit_in_rounds({images(10), images(30)});

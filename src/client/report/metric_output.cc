@@ -34,21 +34,25 @@ std::string named_score_text(const Metrics& metric) {
 }
 
 std::string fine_tuning_text(const Metrics& metrics) {
+  std::string text;
   for (const Metric& metric : kMetrics) {
     const auto frozen = metrics.find(fmt::format("frozen_{}", metric.name));
     const auto tuned = metrics.find(fmt::format("fine_tuned_{}", metric.name));
     if (frozen != metrics.end() && tuned != metrics.end()) {
       const double gain = metric.cost(frozen->second) - metric.cost(tuned->second);
-      return fmt::format("validation {}: frozen {:.4g}, fine-tuned {:.4g}; kept the {}",
+      text = fmt::format("validation {}: frozen {:.4g}, fine-tuned {:.4g}{}",
                          metric.name,
                          frozen->second,
                          tuned->second,
-                         gain > 0   ? "fine-tuned model"
-                         : gain < 0 ? "frozen model"
-                                    : "model with the lower log loss");
+                         gain > 0   ? "; kept the fine-tuned model"
+                         : gain < 0 ? "; kept the frozen model"
+                                    : "");
+      if (gain != 0) {  // After a tie, there is another metric, which has decided.
+        break;
+      }
     }
   }
-  return "";
+  return text;
 }
 
 nlohmann::ordered_json metrics_to_json(const Metrics& metrics) {

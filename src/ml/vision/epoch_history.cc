@@ -93,6 +93,10 @@ TrainingResult EpochHistory::result(const CnnConfig& config,
     const std::string name(metric.name);
     parameters.scores = {{"frozen_" + name, metric.cost(frozen->first)},
                          {"fine_tuned_" + name, metric.cost(trained->first)}};
+    if (frozen->first == trained->first) {
+      parameters.scores.insert(
+          {{"frozen_log_loss", frozen->second}, {"fine_tuned_log_loss", trained->second}});
+    }
   }
   // In a record, epoch 0 would mean divergence.
   return {.delta = encode_fit_record({{}, std::max(1U, best_epoch), best, parameters.encode()}),

@@ -123,11 +123,16 @@ function DataWarnings({ job }: Props) {
   return <>{data.warnings.map((warning) => !inModel.includes(warning.code) && <Warning text={warning} />)}</>;
 }
 
+const hasStarted = (fit: Api["FitStatus"]) => fit.curve.length > 0 || !!fit.training_log;
+
 function Curves({ job }: Props) {
   const metric = curveMetric(job);
   if (hasFits(job))
     return (
       <>
+        {job.state === "running" && !job.finished.length && !job.fits.some(hasStarted) && (
+          <p class="hint">Training is starting. The curves appear after its first batches.</p>
+        )}
         <TrainingLog job={job} />
         <LearningCurves job={job} metric={metric} />
       </>

@@ -31,16 +31,18 @@ function Baseline({ model: { labels, confusion } }: Props) {
 
 /** Compares the scores before and after fine-tuning, if the model has them. */
 function FineTuning({ model: { metrics } }: Props) {
-  const key = Object.keys(metrics).find((name) => name.startsWith("frozen_"));
+  const keys = Object.keys(metrics).filter((name) => name.startsWith("frozen_"));
+  // After a tie, there is another metric, which has decided.
+  const key = keys.find((name) => metrics[name] !== metrics[`fine_tuned_${baseMetric(name)}`]) ?? keys[0];
   if (!key) return null;
   const metric = baseMetric(key);
   const [frozen, tuned] = [metrics[key], metrics[`fine_tuned_${metric}`]];
   const gain = higherIsBetter(metric) ? tuned - frozen : frozen - tuned;
-  const kept = gain > 0 ? "fine-tuned model" : gain < 0 ? "frozen model" : "model with the lower log loss";
   return (
     <p>
       The {metricName(metric)} is <b>{metricValue(metric, frozen)}</b> with the frozen backbone and{" "}
-      <b>{metricValue(metric, tuned)}</b> after fine-tuning. The {kept} was kept.
+      <b>{metricValue(metric, tuned)}</b> after fine-tuning.
+      {gain !== 0 && ` The ${gain > 0 ? "fine-tuned" : "frozen"} model was kept.`}
     </p>
   );
 }
