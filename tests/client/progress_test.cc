@@ -142,8 +142,9 @@ TEST(Progress, PrintsEachEpochOfAnImageNetworkOnce) {
     job.rounds[0].tasks[0].training_log.epoch_seconds = {3, 2.5};
     progress.show(job);
     const std::string text = err.str();
-    EXPECT_EQ(std::ranges::count(text, '\n'), 2) << text;
-    EXPECT_NE(text.find("epoch 2: training loss 1.0000, accuracy 0.8750; "
+    EXPECT_EQ(std::ranges::count(text, '\n'), columns > 0 ? 4 : 2) << text;
+    EXPECT_NE(text.find(std::string("epoch 2: training loss 1.0000, accuracy 0.8750") +
+                        (columns > 0 ? "\n  " : "; ") +
                         "validation loss 1.5000, accuracy 0.7500; 2.5 s\n"),
               std::string::npos);
     EXPECT_EQ(text.find("] 62.5 %") != std::string::npos, columns > 0);

@@ -195,11 +195,14 @@ void Progress::print_epochs(const FollowedJob& job) {
         to_ << program::RedrawnLine{""};
       }
       const std::optional<double> seconds = epoch_seconds(job, point);
-      to_ << fmt::format("epoch {}: {}{}\n",
-                         point.epoch,
-                         epoch_scores_text(point, job.status.metric_name),
-                         seconds ? "; " + elapsed_text(*seconds) : "")
-          << std::flush;
+      std::string line = fmt::format("epoch {}: {}{}\n",
+                                     point.epoch,
+                                     epoch_scores_text(point, job.status.metric_name),
+                                     seconds ? "; " + elapsed_text(*seconds) : "");
+      if (columns_ > 0 && line.size() > columns_) {  // A terminal would break it within a number.
+        line.replace(line.find("; "), 2, "\n  ");
+      }
+      to_ << line << std::flush;
       last_epoch_shown_ = point.epoch;
     }
   }
