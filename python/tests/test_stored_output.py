@@ -111,6 +111,16 @@ def test_images_keep_their_names(cluster):
     assert stored(cluster, job).read_text() == (cluster.directory / "photos.csv").read_text()
 
 
+def test_the_log_says_why_an_output_was_not_written(cluster):
+    cluster.text("model import image.safetensors --model unlucky")
+    (cluster.directory / "corrupt.png").write_text("no image")
+    cluster.text("file put corrupt.png corrupt/1.png")
+    job = post(cluster, model="unlucky", data_id="store:corrupt/", output="store:corrupt.csv")
+    cluster.text(f"job follow {job}", code=2)
+    lines = cluster.coordinators[0].log().splitlines()
+    assert any("computation_failed" in line and "1.png" in line for line in lines)
+
+
 @pytest.mark.parametrize(
     ("fields", "message"),
     [
