@@ -1,16 +1,16 @@
 """`gradmill.serve`. tests/web/serve_test.py tests the server itself."""
 
+import contextlib
 import json
-import os
-import select
-import signal
 import subprocess
 import sys
 from urllib.error import HTTPError, URLError
 from urllib.request import Request, urlopen
 
 import numpy as np
+import psutil
 import pytest
+from servers.process import wait_until
 
 import gradmill
 
@@ -40,14 +40,13 @@ def test_the_server_ends_when_python_is_killed(tmp_path):
     pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
     with subprocess.Popen([sys.executable, "-c", script], cwd=tmp_path, **pipes) as python:
         python.stdout.readline()
-        with open(f"/proc/{python.pid}/task/{python.pid}/children") as children:
-            server = os.pidfd_open(int(children.read()))
+        (server,) = psutil.Process(python.pid).children()
         python.kill()
-    has_ended = select.select([server], [], [], 30)[0]
-    if not has_ended:
-        signal.pidfd_send_signal(server, signal.SIGKILL)
-    os.close(server)
-    assert has_ended
+    with contextlib.suppress(psutil.NoSuchProcess):
+        try:  # An orphan stays a zombie in a container without an init process.
+            wait_until(lambda: server.status() == psutil.STATUS_ZOMBIE, "the server to end", 30)
+        finally:
+            server.kill()
 
 
 def test_reports_why_the_server_did_not_start():

@@ -1,6 +1,7 @@
 // The course's reference results and reproducibility, with real processes.
 
 #include <algorithm>
+#include <csignal>
 #include <fstream>
 #include <iterator>
 
@@ -254,7 +255,8 @@ TEST(LocalTraining, HangupSavesThePartialModelUnlessItIsIgnored) {
   const std::vector<std::string> train = command(
       "gradmill",
       {"train", GRADMILL_LETTERS, "--threads=1", "--rounds=10000", "--epochs=1", "--hidden=4"});
-  Process client(with({"/usr/bin/env", "--default-signal=HUP"}, train), directory.path());
+  ASSERT_NE(std::signal(SIGHUP, SIG_DFL), SIG_ERR);  // The tests may run under nohup.
+  Process client(train, directory.path());
   ASSERT_TRUE(client.wait_for_output("/10000, accuracy", std::chrono::seconds(60))) << client.err();
   client.signal(SIGHUP);
   client.signal(SIGHUP);
