@@ -28,6 +28,6 @@ def require_extra(extra: str, purpose: str) -> None:
     """Raise `UnavailableError`, with the install command, if the extra is missing."""
     if not has_extra(extra):
         raise UnavailableError(
-            f"{purpose} needs the '{extra}' extra; "
-            f"in the repository, run: scripts/install --extras {extra}"
+            f"{purpose} needs the '{extra}' extra; run scripts/install --extras {extra} "
+            f"in the gradmill repository, or pip install 'WHEEL_FILE[{extra}]'"
         )

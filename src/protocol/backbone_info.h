@@ -24,9 +24,11 @@ struct BackboneInfo {
 
 /// How to enable a machine to run pretrained models. Error messages put it after "run".
 inline constexpr std::string_view kInstallPretrained =
-    "scripts/install --extras pretrained in the gradmill repository";
+    "scripts/install --extras pretrained in the gradmill repository, "
+    "or pip install 'WHEEL_FILE[pretrained]'";
 /// How to enable a machine to train image networks. It is used like kInstallPretrained.
 inline constexpr std::string_view kInstallFinetune =
-    "scripts/install --extras finetune in the gradmill repository";
+    "scripts/install --extras finetune in the gradmill repository, "
+    "or pip install 'WHEEL_FILE[finetune]'";
 
 }  // namespace gradmill

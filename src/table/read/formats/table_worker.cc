@@ -15,15 +15,15 @@ constexpr std::chrono::minutes kConversionStepTimeout{2};
 Error missing_library(TableWorker::Library library, const std::string& name) {
   const bool is_arrow = library == TableWorker::Library::kArrow;
   return {ErrorCode::kInvalidInput,
-          Diagnostic{
-              .code = "missing_extra",
-              .message = fmt::format(
-                  "{}: {}; in the repository, run: scripts/install{} (GRADMILL_PYTHON selects the "
-                  "interpreter), or use CSV",
-                  name,
-                  is_arrow ? "Parquet and Arrow files need the 'parquet' extra"
-                           : "Excel workbooks need gradmill's Python package",
-                  is_arrow ? " --extras parquet" : "")}};
+          Diagnostic{.code = "missing_extra",
+                     .message = fmt::format(
+                         "{}: {}; run scripts/install{} in the gradmill repository, or pip install "
+                         "'WHEEL_FILE{}' (GRADMILL_PYTHON selects the interpreter), or use CSV",
+                         name,
+                         is_arrow ? "Parquet and Arrow files need the 'parquet' extra"
+                                  : "Excel workbooks need gradmill's Python package",
+                         is_arrow ? " --extras parquet" : "",
+                         is_arrow ? "[parquet]" : "")}};
 }
 
 Error conversion_out_of_memory() {
