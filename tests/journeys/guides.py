@@ -5,6 +5,7 @@ function runs with no preparation.
 """
 
 import re
+from urllib.parse import urlsplit
 
 import onnx
 import pandas as pd
@@ -43,6 +44,17 @@ def start_cluster(user, *names):
 
 def wait_for_nodes(user, count):
     user.run(f"timeout 60 sh -c 'until [ $(gradmill node list | grep -c alive) -ge {count} ]; do sleep 0.2; done'")
+
+
+def start_own_servers(user, page):
+    """Starts the PostgreSQL and S3 servers that a page expects its reader to have. They end with the sandbox."""
+    user.run("""
+setsid -f scripts/support/with-servers --postgresql --s3 sh -c 'export -p | grep -E "AWS_|_TEST_" >~/servers; exec sleep infinity'
+timeout 120 sh -c 'until [ -s ~/servers ]; do sleep 0.2; done' && . ~/servers
+""")
+    database = urlsplit(user.output("echo $GRADMILL_TEST_DATABASE"))
+    user.run(f"export PGPORT={database.port} PGPASSWORD={database.password}")
+    page.placeholders |= {r"(\w+)=\.\.\.": r"\1=$\1", "https://s3.example.com": "$AWS_ENDPOINT_URL", "s3://bucket": "$GRADMILL_TEST_S3"}
 
 
 def define_frame(user):
@@ -105,6 +117,7 @@ def backup(user, page):
     user.stop_servers()
     page.follow(until="--skip-corrupt")
     assert "champion" in user.run("gradmill model list churn")
+    start_own_servers(user, page)
 
 
 @guide("cluster")
@@ -205,7 +218,21 @@ def high_availability(user, page):
     inputs.shrink_letters(user.files)
     page.follow(until="--rounds 500")
     user.run(user.printed(r"^(export GRADMILL_COORDINATOR=\S+)"))
+    page.follow(until="PGPASSWORD")
+    user.stop_servers()
+    start_own_servers(user, page)
+    user.run("scripts/make-certs certs --host head1,head2,worker1\ncd certs")
+    page.follow(until="admin.token")  # Both head1 and head2 are this machine, so there is no standby.
+    user.run("timeout 60 sh -c 'until gradmill node list --tls-cert admin.crt --tls-key admin.key --tls-ca ca.crt | grep alive; do sleep 0.2; done'")
+    user.stop_servers()
+    user.run("""
+gradmill-coordinator 9000 load-balancing --host 0.0.0.0 --auto-tls --admin-token-file admin.token \\
+  --database postgresql://gradmill@db/gradmill --blobs $GRADMILL_TEST_S3/gradmill
+timeout 60 sh -c 'until [ -s admin.token ]; do sleep 0.2; done'
+""")
+    use_printed_tokens(user, page)
     page.follow()
+    wait_for_nodes(user, 1)
     user.stop_servers()
 
 

@@ -11,7 +11,7 @@ import psutil
 from user import ROOT, User
 
 # The machines that the documentation names are all this one.
-HOSTS = "127.0.0.1 localhost\n127.0.1.1 box1 box2 head head1 head2 worker1 worker2 db fruit.example.com\n"
+HOSTS = "127.0.0.1 localhost db\n127.0.1.1 box1 box2 head head1 head2 worker1 worker2 fruit.example.com\n"
 RESOLVER = "nameserver 10.0.2.3\n"  # slirp4netns forwards this address to the real resolver.
 
 
