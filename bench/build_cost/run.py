@@ -83,10 +83,25 @@ def installation(clone: Clone) -> Iterator[Measurement]:
     yield Measurement("  size on disk", int(run(["du", "-sB1", directory]).stdout.split()[0]) / GB, "GB")
 
 
+def wheel(clone: Clone) -> Iterator[Measurement]:
+    clone.cpu_seconds("scripts/package", "wheel")
+    (file,) = clone.root.glob("dist/*.whl")
+    yield Measurement("wheel", file.stat().st_size / 1e6, "MB")
+    first_model = """cd "$0" && "$1" -m venv wheel && . wheel/bin/activate && pip install "$2"
+                     gradmill samples && gradmill train data/penguins/penguins.csv"""
+    seconds = clone.cpu_seconds("/bin/sh", "-ec", first_model, str(clone.scratch), sys.executable, str(file))
+    yield Measurement("  from its file to a model", seconds, "s")
+
+
 def measure(commit: str, options: argparse.Namespace) -> Iterator[Measurement]:
     with tempfile.TemporaryDirectory(prefix="gradmill-bench-") as scratch:
+        if options.keep:
+            scratch = options.keep.resolve() / commit.replace(":", "-")
+            scratch.mkdir(parents=True)
         clone = Clone(commit, Path(scratch))
         yield from quickstart(clone)
+        if options.wheel:
+            yield from wheel(clone)
         if options.install and (clone.root / "scripts/install").exists():
             # The tests must not profit from what the installation builds, so the clone is restored afterwards.
             snapshot = Path(scratch, "snapshot")
@@ -114,6 +129,9 @@ def main() -> int:
     parser.add_argument("--test", action="store_true", help="also measure scripts/test after the quickstart")
     parser.add_argument("--install", action="store_true",
                         help="also measure scripts/install after the quickstart, in the commits that have it")
+    parser.add_argument("--wheel", action="store_true",
+                        help="also measure the wheel's size, and the time to install it and train on the penguins")
+    parser.add_argument("--keep", type=Path, metavar="DIR", help="keep the clones in DIR, for scripts/bench --compare")
     options = parser.parse_intermixed_args()
     commits = options.commits or [resolve("HEAD")]
     first: dict[str, float] = {}

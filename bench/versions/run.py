@@ -115,6 +115,11 @@ class Comparison:
         self._compare(f"train {rows:,} {name}, {recipe}", lambda cluster: local(cluster, *train), 3)
         self._compare(f"  predict {tables.TEST_ROWS:,} rows", predict, 3)
 
+    def parsing(self) -> None:
+        rows = scaled(self.options, 500_000)
+        table = tables.synthetic("clicks", rows, self.directory)
+        self._compare(f"describe {rows:,} clicks", lambda cluster: local(cluster, "describe", table.train, "--label", table.label), 9)
+
     def load(self) -> None:
         table = self.directory / "load.csv"
         table.write_text("a,b,y\n" + "".join(f"{n % 7},{n % 5},{'xy'[n % 2]}\n" for n in range(40)))
