@@ -103,8 +103,8 @@ class Upgrade(unittest.TestCase):
         place.add_node(task_delay=None)
 
         # The fixture was made with Debian 12's XGBoost. With another, the paused job could end with other bits.
-        paused = client("job", "show", "paused")
-        can_resume = paused["reason"] != "kernel_changed" or "xgboost-1.7.4" in paused["message"]
+        message = client("job", "show", "paused")["message"]
+        can_resume = "kernel changed" not in message or "xgboost-1.7.4" in message
         if not can_resume:
             expected["jobs"]["paused"] = "failed"
         self.assertEqual(client("gc")["jobs"], [])

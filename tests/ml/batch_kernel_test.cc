@@ -254,8 +254,8 @@ TYPED_TEST(BatchKernelTest, BreaksTiesByLowestClass) {
   auto kernel = this->kernel_of(topology);
   for (const auto& [bias, best] : {std::pair{std::vector<TypeParam>{5, 5, 5, 5}, 0},
                                    std::pair{std::vector<TypeParam>{-2, 4, 3, 4}, 1}}) {
-    std::vector<TypeParam> parameters(4);
-    parameters.insert(parameters.end(), bias.begin(), bias.end());
+    std::vector<TypeParam> parameters(4 + bias.size());
+    std::ranges::copy(bias, parameters.begin() + 4);
     AlignedArray<TypeParam> block(kernel.size());
     kernel.import_parameters(parameters, block.data());
     EXPECT_EQ(predicted_classes(kernel, SampleRows<TypeParam>(shard, {}), block.data()),

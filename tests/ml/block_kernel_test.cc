@@ -79,8 +79,8 @@ TYPED_TEST(BlockKernelTest, BreaksTiesByLowestClass) {
   // Weights of zero, so the biases decide: all tie, or classes 1 and 3 tie at the top.
   for (const auto& [bias, best] : {std::pair{std::vector<TypeParam>{5, 5, 5, 5}, 0},
                                    std::pair{std::vector<TypeParam>{-2, 4, 3, 4}, 1}}) {
-    std::vector<TypeParam> parameters(4);
-    parameters.insert(parameters.end(), bias.begin(), bias.end());
+    std::vector<TypeParam> parameters(4 + bias.size());
+    std::ranges::copy(bias, parameters.begin() + 4);
     BlockKernel<TypeParam> kernel(topology, Activation::kRelu, 1);
     EXPECT_EQ(predicted_classes(kernel, samples, parameters),
               std::vector<std::int32_t>(shard.rows, best));

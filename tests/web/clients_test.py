@@ -7,6 +7,7 @@ import struct
 import subprocess
 import urllib.request
 
+import psutil
 import websockets
 from cluster import PASSWORD, ROOT, ROW, Case, eventually, fruit
 
@@ -77,12 +78,13 @@ class Prometheus(Case):
         shell(self, lines_of(self, "docs/how-to/monitor.md", "## Scrape").replace("-u ada", f"-u 'ada:{PASSWORD}'"))
         (self.folder / "prometheus.yml").write_text(lines_of(self, "docs/how-to/monitor.md", "## Scrape", "yaml"))
         server = self.launch([ROOT / "build/prometheus/prometheus", "--config.file=prometheus.yml", "--storage.tsdb.path=tsdb",
-                              "--web.listen-address=127.0.0.1:0"], r'"Listening on" address=(\S+)\n')
-        eventually(lambda: "Server is ready" in server.log())  # Another thread says so, before or after.
+                              "--web.listen-address=127.0.0.1:0"], "(Server is ready)")
+        # Older versions do not log the port that they got.
+        (port,) = [item.laddr.port for item in psutil.Process(server.pid).net_connections() if item.status == psutil.CONN_LISTEN]
 
         def scraped():
             query = 'gradmill_inference_requests_total{model="fruit",version="1",code="200"}'
-            with urllib.request.urlopen(f"http://{server.address}/api/v1/query?query={query}") as answer:
+            with urllib.request.urlopen(f"http://127.0.0.1:{port}/api/v1/query?query={query}") as answer:
                 return json.load(answer)["data"]["result"]
 
         self.assertEqual(eventually(scraped)[0]["value"][1], "3")
