@@ -1,5 +1,5 @@
-# A toolchain file for the conda-forge environment in build/conda; see scripts/support/toolchain. Headers and libraries
-# come only from there, because those of the machine belong to another C library and C++ runtime.
+# A toolchain file for the conda-forge environment in build/conda; see scripts/support/install-toolchain. Headers
+# and libraries come only from there, because those of the machine belong to another C library and C++ runtime.
 get_filename_component(conda_prefix "${CMAKE_CURRENT_LIST_DIR}/../build/conda" ABSOLUTE)
 set(CMAKE_CXX_COMPILER "${conda_prefix}/bin/g++")
 # mold 2.40 cannot read the linker script with which g++ 16 adds libatomic, which gradmill does not need.

@@ -72,6 +72,15 @@ def use_private_runtime(path):
     patchelf(path, "--replace-needed", RUNTIME, PRIVATE_RUNTIME)
 
 
+def remove_build_paths(path, prefix):
+    """Replaces `prefix` in a library with a path of equal length that nobody can create.
+
+    OpenSSL and Kerberos look there for settings and modules, which another user could otherwise plant on the target machine.
+    """
+    old = bytes(prefix)
+    path.write_bytes(path.read_bytes().replace(old, b"/proc/none".ljust(len(old), b"/")))
+
+
 def conda_libraries(prefix, binaries):
     """Returns the libraries in `prefix` that the binaries load, by the names under which they are loaded."""
     listing = subprocess.check_output(["ldd", *binaries], text=True)
@@ -94,6 +103,8 @@ def copy_licences(prefix, libraries, directory):
             for name in package["files"]:
                 if name.startswith("share/licenses/"):
                     shutil.copy(prefix / name, target)
+            if not any(target.iterdir()) and package["license"] != "blessing":  # SQLite is in the public domain.
+                sys.exit(f"{record.stem} has no licence file; delete {prefix}, and run the command again")
     (directory / "SOURCES.txt").write_text("".join(lines))
 
 
@@ -105,6 +116,7 @@ def main(prefix, package, copies):
     copies.mkdir()
     for name, path in libraries.items():
         subprocess.run(["strip", "--strip-unneeded", "-o", copies / name, path], check=True)
+        remove_build_paths(copies / name, prefix)
         use_private_runtime(copies / name)
     patchelf((copies / RUNTIME).rename(copies / PRIVATE_RUNTIME), "--set-soname", PRIVATE_RUNTIME)
     for path in binaries:

@@ -26,26 +26,28 @@ def system():
 
 
 def files_outside_the_checkout(tree):
-    return run(["find", tree, "-path", tree / "gradmill", "-prune", "-o", "-uid", str(USER), "-printf", "/%P\n"]).split()
+    return run(["find", tree, "-path", tree / "gradmill", "-prune", "-o", "-uid", str(USER), "!", "-type", "d", "-printf", "/%P\n"]).split()
 
 
 def test_quickstart(system):
     result = check_inside(system, "scripts/quickstart", user=USER)
     assert result.stdout.splitlines() == QUICKSTART_OUTPUT
     assert "warning" not in result.stderr.lower()
-    assert files_outside_the_checkout(system) == ["/home/ada"]
+    assert files_outside_the_checkout(system) == []
 
 
 def test_the_standard_suite(system):
     result = check_inside(system, "scripts/test", user=USER)
     assert "100% tests passed" in result.stdout
     assert "warning:" not in result.stderr
-    assert files_outside_the_checkout(system) == ["/home/ada"]
+    assert files_outside_the_checkout(system) == []
 
 
 def test_install_brings_its_own_python(system):
     commands = "scripts/install --extras none && cd /tmp && /gradmill/.venv/bin/gradmill --version"
-    assert "too old" in check_inside(system, "sh", "-c", commands, user=USER).stderr
+    log = check_inside(system, "sh", "-c", commands, user=USER).stderr
+    assert "too old" in log
+    assert "Building CXX" not in log, "it must reuse the build of the tests"
     shutil.rmtree(system / "gradmill/.venv")
 
 
@@ -78,6 +80,7 @@ class Checkout:
         script = ". build/toolchain.sh && type -P jq && jq --version"
         assert run(["bash", "-c", script], cwd=self.directory).split() == [f"{self.directory}/build/conda/bin/jq", "jq-1.8.2"]
         assert list(self.home.rglob("*")) == []
+        assert any(self.directory.glob("build/conda/conda-meta/jq-*.licenses/*"))
         return errors
 
 
@@ -102,9 +105,10 @@ def test_without_a_network(checkout):
 
 def test_a_full_disk(checkout):
     (checkout.directory / "build").mkdir()
-    small_disk = 'mount -t tmpfs -o size=2m tmpfs build && exec "$0"'
-    assert "the disk is full" in checkout.error("unshare", "--mount", "sh", "-c", small_disk)
-    checkout.install()
+    script = 'mount -t tmpfs -o size=2m tmpfs build && ! "$0" && mount -o remount,size=2g build && "$0" && build/conda/bin/jq -n 1'
+    process = checkout.start("unshare", "--mount", "sh", "-c", script)
+    assert process.communicate()[1].count("the disk is full") == 1
+    assert process.returncode == 0
 
 
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGKILL])
@@ -126,3 +130,16 @@ def test_a_path_with_spaces_and_a_moved_checkout(tmp_path):
     assert "was moved" in checkout.install()
     assert (checkout.directory / "build/notes.txt").exists()
     assert checkout.install() == ""
+
+
+def test_other_packages_need_a_new_build(tmp_path):
+    checkout = Checkout(tmp_path / "gradmill")
+    checkout.install()
+    cache = checkout.directory / "build/release/CMakeCache.txt"
+    cache.parent.mkdir()
+    cache.touch()
+    checkout.install()
+    assert cache.exists()
+    (checkout.directory / "environment.yml").write_text("dependencies:\n  - jq=1.8.2\n  - zlib\n")
+    checkout.install()
+    assert not cache.exists()

@@ -34,6 +34,10 @@ def wheel(tmp_path_factory):
 
 def conda_python(name, version):
     run([ROOT / "scripts/support/fetch-conda", name, f"python={version}"], timeout=600)
+    # Python must load the system's older C++ runtime, as a distribution's Python would.
+    for library in ("libstdc++", "libgcc_s", "libgomp"):
+        for path in ROOT.glob(f"build/{name}/lib/{library}*"):
+            path.unlink()
     return ROOT / "build" / name
 
 
@@ -43,9 +47,7 @@ def old_system(wheel):
     with minimal_system("bullseye", "ca-certificates curl") as tree:
         shutil.rmtree(tree / "gradmill")
         (tree / "gradmill").mkdir()
-        # Python must load the system's old C++ runtime, as a distribution's Python would.
-        shutil.copytree(conda_python("python-oldest", "3.11"), tree / "opt/python", symlinks=True,
-                        ignore=shutil.ignore_patterns("libstdc++*", "libgcc_s*", "libgomp*"))
+        shutil.copytree(conda_python("python-oldest", "3.11"), tree / "opt/python", symlinks=True)
         (tree / "opt/wheel").mkdir()
         for file in (wheel, TOOLS / "uv", SCRIPTS / "as_old_kernel.py", SCRIPTS / "use_installation.py"):
             shutil.copy(file, tree / "opt/wheel")
@@ -58,6 +60,12 @@ def test_follows_the_manylinux_policy_and_renders_on_pypi(wheel):
     assert int(re.search(r'following platform tag: "manylinux_2_(\d+)_x86_64"', report)[1]) <= 28
     run([TOOLS / "twine", "check", "--strict", wheel])
     assert not re.search(r"\]\((?!https:)", (ROOT / "python/README.md").read_text()), "PyPI has no relative links"
+
+
+def test_no_library_looks_for_files_in_the_build_directory(wheel):
+    with zipfile.ZipFile(wheel) as archive:
+        libraries = [name for name in archive.namelist() if name.startswith("gradmill.libs/lib")]
+        assert libraries and [name for name in libraries if b"/build/conda/" in archive.read(name)] == []
 
 
 @pytest.mark.parametrize("installer", [
