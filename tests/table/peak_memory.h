@@ -22,7 +22,7 @@ inline std::size_t process_status_bytes(const std::string& name) {
 /// Returns whether glibc's allocator is in use. Sanitizer allocators quarantine freed memory, which
 /// makes peak measurements meaningless.
 inline bool uses_glibc_allocator() {
-#ifdef __SANITIZE_ADDRESS__
+#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
   return false;
 #else
   return true;
