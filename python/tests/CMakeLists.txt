@@ -8,12 +8,18 @@ function(gradmill_pytest name timeout)
   set_tests_properties(python.${name} PROPERTIES LABELS python COST 20 TIMEOUT ${timeout} ENVIRONMENT "${environment}")
 endfunction()
 
-# One CTest test per file, so that the files run in parallel.
+# One CTest test per file, so that the files run in parallel. Short files share a process, because importing
+# scikit-learn is much of their cost.
+set(short_files finetune_input intervals leaderboard login prediction_cli progress serve storage story tables)
+list(TRANSFORM short_files REPLACE "^(.+)$" "${CMAKE_CURRENT_SOURCE_DIR}/test_\\1.py")
+gradmill_pytest(short_files 900 -m "not slow" ${short_files})
 file(GLOB files CONFIGURE_DEPENDS test_*.py)
 list(FILTER files EXCLUDE REGEX "test_real_models[.]py$")
 foreach(file IN LISTS files)
   cmake_path(GET file STEM name)
-  gradmill_pytest(${name} 900 -m "not slow" "${file}")
+  if(NOT file IN_LIST short_files)
+    gradmill_pytest(${name} 900 -m "not slow" "${file}")
+  endif()
 endforeach()
 gradmill_pytest(slow 1800 -m slow ${files})  # tests/suites/slow.txt selects it.
 
