@@ -7,6 +7,7 @@ import select
 import struct
 import subprocess
 import time
+import zlib
 
 from cluster import BIN, PASSWORD, ROW, Case, eventually, fruit
 
@@ -264,10 +265,12 @@ class Submissions(Case):
     def test_metrics_keep_recently_used_versions(self):
         self.start()
         self.train(data_id=self.upload(("weight,y\n" + "1,a\n2,b\n" * 9).encode()))
-        file = self.ok("GET models/fruit/file")
+        start, key, rest = self.ok("GET models/fruit/file").partition(b'"checksum":"')
         for version in range(1, 70):
             if version > 1:
-                self.ok("POST models?model=fruit", file[:-4] + struct.pack("<f", version), {"Content-Type": "application/octet-stream"})
+                edited = rest[8:-4] + struct.pack("<f", version)
+                file = start + key + b"%08x" % zlib.crc32(edited) + edited
+                self.ok("POST models?model=fruit", file, {"Content-Type": "application/octet-stream"})
             for asked in version, 1:
                 self.ok("POST predictions", {"model": f"fruit@{asked}", "rows": [{"weight": 1}]})
         self.assertRegex(self.ok("GET /metrics").decode(), r'inference_requests_total{.*version="1".*} 70\n')
