@@ -100,7 +100,7 @@ def measure(commit: str, options: argparse.Namespace) -> Iterator[Measurement]:
             scratch.mkdir(parents=True)
         clone = Clone(commit, Path(scratch))
         yield from quickstart(clone)
-        if options.wheel:
+        if options.wheel and commit.endswith(":conda"):  # The wheel is always built with this toolchain.
             yield from wheel(clone)
         if options.install and (clone.root / "scripts/install").exists():
             # The tests must not profit from what the installation builds, so the clone is restored afterwards.
@@ -130,7 +130,7 @@ def main() -> int:
     parser.add_argument("--install", action="store_true",
                         help="also measure scripts/install after the quickstart, in the commits that have it")
     parser.add_argument("--wheel", action="store_true",
-                        help="also measure the wheel's size, and the time to install it and train on the penguins")
+                        help="for COMMIT:conda, also measure the wheel's size, and the time from its file to a trained model")
     parser.add_argument("--keep", type=Path, metavar="DIR", help="keep the clones in DIR, for scripts/bench --compare")
     options = parser.parse_intermixed_args()
     commits = options.commits or [resolve("HEAD")]
