@@ -13,9 +13,6 @@ set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_CXX_FLAGS_RELEASE "-O2 -DNDEBUG")
 
-if(GRADMILL_TESTS STREQUAL "none")  # Cached by version 0.2, and true for CMake.
-  unset(GRADMILL_TESTS CACHE)
-endif()
 set(GRADMILL_SANITIZE "" CACHE STRING "Value of -fsanitize")
 option(GRADMILL_BENCHMARKS "Add the benchmark programs" OFF)
 option(GRADMILL_PYTHON "Build the Python extension" OFF)

@@ -827,7 +827,7 @@ struct Credential {
   7: string token,  // Certificates only. The name of the token that was presented.
   8: string node,   // Node certificates only. The host:port at which the node last joined.
   9: string user,   // The owner of a login or login token. Empty for nodes, and for logins from
-                    // version 0.2 or from the coordinator's admin token.
+                    // the coordinator's admin token.
   10: string user_id,     // Distinguishes users who have had the same name.
   11: string created_by,  // The user who created the token, if any. The token can be used only
                           // while that user is an admin.

@@ -634,7 +634,7 @@ struct StoredUser {
   2: string password_hash,  // An Argon2id hash in libsodium's string format.
   3: list<Token> tokens,
   4: list<Token> sessions,
-  5: string id  // Random, so that it differs if the name is reused. Empty if version 0.2 created it.
+  5: string id  // Random, so that it differs if the name is reused.
 }
 
 /**

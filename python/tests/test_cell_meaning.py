@@ -7,7 +7,6 @@ import uuid
 from dataclasses import dataclass
 from datetime import date, datetime, timedelta, timezone
 from decimal import Decimal
-from pathlib import Path
 from random import Random
 
 import hypothesis
@@ -322,18 +321,6 @@ def test_a_percentage_is_a_fraction_with_and_without_an_encoder(cluster, notatio
     assert cluster.json(f"predict {name} new.csv")["predictions"][0]["value"] == expected
     served = cluster.http("/api/v1/predictions", {"model": name, "rows": [["12%", 1], [0.12, 1]]})
     assert served["predictions"][0] == served["predictions"][1]
-
-
-def test_an_old_network_without_an_encoder_keeps_its_percentages(cluster):
-    old = Path(__file__).parents[2] / "tests/data/models-0.1/letters-mlp.safetensors"
-    cluster.text(f"model export {old} --output converted.safetensors")
-    cluster.text("model import converted.safetensors --model old")
-    (cluster.directory / "new.csv").write_text("".join(f"{x}{',5' * 15}\n" for x in ("12%", 12)))
-    for model in old, "converted.safetensors", "old":
-        response = cluster.json(f"predict {model} new.csv")
-        first, second = response["predictions"]
-        assert first["probability"] == second["probability"]
-        assert "mixed_units" in [warning["code"] for warning in response["warnings"]]
 
 
 def test_python_reads_percentages_as_a_regression_target():

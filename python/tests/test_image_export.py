@@ -90,8 +90,8 @@ def test_an_imported_classifier():
     assert check_export("vision.safetensors") == tiny.COLOURS
 
 
-def test_a_head_of_version_0_2():
-    check_export(ROOT / "tests/data/version-0.2/images-head.safetensors")
+def test_a_head_of_version_0_3():
+    check_export(ROOT / "tests/data/models-0.3/images-head.safetensors")
 
 
 @pytest.mark.parametrize(

@@ -155,13 +155,6 @@ def test_deep_images_that_cannot_be_converted(images):
     assert images.request("embed", tiny.deep_colour_png(40_000)).header == {}
 
 
-def test_an_old_model_keeps_its_conversion_and_warns(worker):
-    worker.load(Path(__file__).parents[2] / "tests/data/version-0.2/images-head.safetensors")
-    response = worker.request("embed", ramp("f4", 0, 0.4))
-    assert response.header == {"warning": "contrast_lost"}
-    assert response.payload == worker.embed(ramp("u1", 0, 0)).tobytes()
-
-
 def test_a_jpeg_image_of_108_megapixels(images):
     photo = tiny.encode(Image.new("L", (12_000, 9_000), 255), "JPEG")
     assert images.embed(photo)[:3] == pytest.approx(1)

@@ -20,7 +20,7 @@ using Diagnostics = std::vector<Diagnostic>;
 /// Escapes everything that is not plain text, and truncates each member to 2,000 bytes.
 [[nodiscard]] std::string encode_diagnostic(const Diagnostic& diagnostic);
 
-/// Reverses encode_diagnostic(). Any other text, such as a warning that version 0.2 stored, becomes
+/// Reverses encode_diagnostic(). Any other text becomes
 /// the message of an unclassified diagnostic.
 [[nodiscard]] Diagnostic decode_diagnostic(std::string_view text);
 

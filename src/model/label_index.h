@@ -7,7 +7,6 @@
 #include <string>
 #include <string_view>
 
-#include "table/encode/input_cells.h"
 #include "table/number_index.h"
 
 namespace gradmill::model {
@@ -16,8 +15,7 @@ namespace gradmill::model {
 class LabelIndex {
  public:
   /// `labels` are a model's classes, and must outlive the index.
-  LabelIndex(std::span<const std::string> labels, const table::Header& header)
-      : by_number_(labels), has_legacy_cells_(header.has_legacy_cells) {
+  explicit LabelIndex(std::span<const std::string> labels) : by_number_(labels) {
     for (std::size_t n = 0; n < labels.size(); ++n) {
       by_text_.emplace(labels[n], n);
     }
@@ -25,17 +23,13 @@ class LabelIndex {
 
   /// Returns the class index of `label`, or nullopt if it is unknown.
   [[nodiscard]] std::optional<std::size_t> find(const std::string& label) const {
-    auto found = by_text_.find(label);
-    if (found == by_text_.end() && has_legacy_cells_) {
-      found = by_text_.find(table::legacy_spelling(label));
-    }
+    const auto found = by_text_.find(label);
     return found == by_text_.end() ? by_number_.find(label) : found->second;
   }
 
  private:
   std::map<std::string_view, std::size_t> by_text_;
   table::NumberIndex by_number_;
-  bool has_legacy_cells_;
 };
 
 }  // namespace gradmill::model

@@ -23,14 +23,6 @@
 namespace gradmill::model {
 namespace {
 
-/// Returns the encoder of a model that stores none.
-table::Encoder identity_encoder(const formats::ModelFile& model, std::size_t targets) {
-  const table::Encoder plain = table::Encoder::plain(model.problem.row_width, targets);
-  table::Header header = plain.header();
-  header.has_legacy_cells = model.metadata.contains("legacy_cells");
-  return {std::move(header), plain.columns()};
-}
-
 /// Looks up the target columns by name. Throws Error(kInvalidInput) if one is absent.
 std::vector<const table::Column*> targets_in(const table::Table& table,
                                              const std::vector<std::string>& names) {
@@ -118,11 +110,10 @@ Diagnostics interpret_columns(table::Table& table, const Signature& signature) {
       if (!overrides_decimal && number != nullptr && number->date_format.empty()) {
         report(table::apply_training_decimal(column, header));
       }
-      report(table::ambiguous_percentage_warning(column, *found->second, header));
       table::interpret_feature(column, *found->second, header);
       report(date_order_warning(column, *found->second));
     } else if (std::ranges::count(signature.text_columns, column.name) > 0) {
-      table::interpret_names(column, header);
+      column.restore_text();
     } else if (signature.labels.empty() && header.target_classes.empty() &&
                std::ranges::count(header.targets, column.name) > 0) {
       if (!overrides_decimal) {
@@ -140,9 +131,8 @@ Diagnostics interpret_columns(table::Table& table, const Signature& signature) {
 /// Returns the class index of each of `rows`, or labels.size() for an unknown label.
 std::vector<std::uint16_t> classes_of(const table::Column& column,
                                       std::span<const std::uint32_t> rows,
-                                      std::span<const std::string> labels,
-                                      const table::Header& header) {
-  const LabelIndex index(labels, header);
+                                      std::span<const std::string> labels) {
+  const LabelIndex index(labels);
   std::vector<std::uint16_t> classes;
   classes.reserve(rows.size());
   // Formatting a label takes far longer than looking up the bits of its cell and style.
@@ -228,7 +218,7 @@ Signature Signature::of(const formats::ModelFile& model, const std::string& name
   }
   signature.encoder = model.metadata.contains("encoder")
                           ? table::Encoder::from_text(model.metadata_value("encoder"))
-                          : identity_encoder(model, targets);
+                          : table::Encoder::plain(model.problem.row_width, targets);
   if (signature.encoder.features() + embedded != model.problem.row_width ||
       signature.encoder.header().targets.size() != targets) {
     throw invalid_input("its encoder does not match its tensor shapes");
@@ -359,7 +349,7 @@ ml::Shard Signature::ground_truth(const table::Table& table,
   ml::Shard shard;
   shard.rows = static_cast<std::uint32_t>(rows.size());
   if (!labels.empty()) {
-    shard.labels = classes_of(*targets.front(), rows, labels, encoder.header());
+    shard.labels = classes_of(*targets.front(), rows, labels);
     shard.classes =
         rows.empty() ? 0 : *std::max_element(shard.labels.begin(), shard.labels.end()) + 1U;
     return shard;
@@ -368,9 +358,8 @@ ml::Shard Signature::ground_truth(const table::Table& table,
   shard.targets.resize(rows.size() * targets.size());
   const auto& classes = encoder.header().target_classes;
   for (std::size_t k = 0; k < targets.size(); ++k) {
-    const auto indices = classes.empty()
-                             ? std::vector<std::uint16_t>()
-                             : classes_of(*targets[k], rows, classes[k], encoder.header());
+    const auto indices =
+        classes.empty() ? std::vector<std::uint16_t>() : classes_of(*targets[k], rows, classes[k]);
     for (std::size_t n = 0; n < rows.size(); ++n) {
       shard.targets[n * targets.size() + k] =
           classes.empty() ? numeric_target(*targets[k], rows[n])
@@ -433,7 +422,7 @@ std::string Signature::unknown_labels(const table::Table& table,
 std::size_t find_class_index(const std::vector<std::string>& labels,
                              const std::string& label,
                              const std::string& option) {
-  if (const std::optional<std::size_t> index = LabelIndex(labels, {}).find(label)) {
+  if (const std::optional<std::size_t> index = LabelIndex(labels).find(label)) {
     return *index;
   }
   throw invalid_option(option,

@@ -35,12 +35,11 @@ inline constexpr std::uint32_t kRowErrorCount =
 /// How an item was changed to fit a pretrained network.
 enum class RowWarning : std::uint8_t {
   kNone,
-  kTruncated,     ///< The text exceeds the token limit.
-  kRescaled,      ///< The range of a deep image was inferred from its values.
-  kContrastLost,  ///< The image needed rescaling, which a model of version 0.2 does not apply.
+  kTruncated,  ///< The text exceeds the token limit.
+  kRescaled,   ///< The range of a deep image was inferred from its values.
 };
 inline constexpr std::uint32_t kRowWarningCount =
-    static_cast<std::uint32_t>(RowWarning::kContrastLost) + 1;
+    static_cast<std::uint32_t>(RowWarning::kRescaled) + 1;
 
 /// Returns a short explanation for users.
 [[nodiscard]] std::string_view row_error_text(RowError error);

@@ -40,10 +40,6 @@ Diagnostics RowWarnings::appended_to(Diagnostics earlier) const {
          "images_rescaled",
          "images whose brightness range was inferred from their own values",
          "if absolute brightness matters, convert all images to 8 bits with the same scale");
-  report(RowWarning::kContrastLost,
-         "contrast_lost",
-         "images that lose contrast in this model's conversion to 8 bits",
-         "import or train the model again, or convert the images");
   return earlier;
 }
 

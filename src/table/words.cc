@@ -34,11 +34,11 @@ std::int32_t take_code_point(std::string_view& text) {
   return bytes > 0 ? code : ' ';
 }
 
-CharacterKind character_kind(std::int32_t code, bool distinguishes_scripts) {
+CharacterKind character_kind(std::int32_t code) {
   const utf8proc_property_t& property = *utf8proc_get_property(code);
   const bool is_in_word =
       property.category >= UTF8PROC_CATEGORY_LU && property.category <= UTF8PROC_CATEGORY_NO;
-  if (!distinguishes_scripts || code < kUnspacedBlocks.front().first) {
+  if (code < kUnspacedBlocks.front().first) {
     return is_in_word ? CharacterKind::kSpaced : CharacterKind::kSeparator;
   }
   // The range includes emoji that are newer than the library's tables.
@@ -59,11 +59,11 @@ CharacterKind character_kind(std::int32_t code, bool distinguishes_scripts) {
 
 }  // namespace
 
-std::vector<Word> split_words(std::string_view text, bool distinguishes_scripts) {
+std::vector<Word> split_words(std::string_view text) {
   std::vector<Word> words;
   for (CharacterKind kind = CharacterKind::kSeparator; !text.empty();) {
     const std::int32_t code = take_code_point(text);
-    const CharacterKind previous = std::exchange(kind, character_kind(code, distinguishes_scripts));
+    const CharacterKind previous = std::exchange(kind, character_kind(code));
     if (kind == CharacterKind::kSeparator) {
       continue;
     }
@@ -83,7 +83,7 @@ bool is_unspaced_text(std::string_view text, std::size_t length) {
   std::size_t digits = 0;
   while (!text.empty()) {
     const std::int32_t code = take_code_point(text);
-    const CharacterKind kind = character_kind(code, /*distinguishes_scripts=*/true);
+    const CharacterKind kind = character_kind(code);
     unspaced += kind == CharacterKind::kUnspaced || kind == CharacterKind::kEmoji ? 1U : 0U;
     digits += code >= '0' && code <= '9' ? 1U : 0U;
   }

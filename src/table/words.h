@@ -15,9 +15,8 @@ struct Word {
   bool is_unspaced = false;
 };
 
-/// Returns the words of `text` in order. Unless `distinguishes_scripts` is set, emoji are dropped
-/// and all letters are treated alike.
-[[nodiscard]] std::vector<Word> split_words(std::string_view text, bool distinguishes_scripts);
+/// Returns the words of `text` in order.
+[[nodiscard]] std::vector<Word> split_words(std::string_view text);
 
 /// Returns whether `text` has at least `length` emoji or letters of scripts without spaces. They
 /// must outnumber its digits, which rules out serial numbers with a prefix.

@@ -1,8 +1,7 @@
-"""Model files and a state directory from earlier versions keep working; see the READMEs in tests/data."""
+"""Model files and a state directory of version 0.3 keep working; see the READMEs in tests/data."""
 
 import csv
 import gzip
-import http.client
 import json
 import sys
 import tarfile
@@ -11,8 +10,6 @@ import unittest
 from harness import Deployment
 from servers.process import HOST, ROOT
 
-VERSION_01 = ROOT / "tests/data/models-0.1"
-VERSION_02 = ROOT / "tests/data/version-0.2"
 VERSION_03 = ROOT / "tests/data/version-0.3"
 MODELS_03 = ROOT / "tests/data/models-0.3"
 
@@ -32,38 +29,16 @@ class Upgrade(unittest.TestCase):
         self.place.client("predict", model, data, *options, "--output", "predicted.csv", at="")
         return rows_of(self.place.directory / "predicted.csv"), rows_of(f"{model}.expected.csv")
 
-    def test_models_of_0_1_predict_the_same(self):
-        for name in ("fruit-classifier.safetensors", "fruit-regressor.safetensors", "letters-mlp.safetensors",
-                     "letters-mlp.npz"):
-            with self.subTest(name):
-                data = VERSION_01 / f"{name.split('-')[0]}.csv"
-                self.assertEqual(*self.predict(VERSION_01 / name, data, "--labelled"))
-
-    def test_a_model_of_0_2_reads_percentages_and_codes_as_it_did(self):
-        self.assertEqual(*self.predict(VERSION_02 / "codes-regressor.safetensors", VERSION_02 / "codes.csv"))
-
-    def test_models_of_0_2_predict_the_same(self):
-        for name in ("classifier", "multiclass", "recipe", "regressor", "rounds", "targets"):
-            with self.subTest(name):
-                interval = ["--interval", 0.9] if name in ("recipe", "regressor") else []
-                model = VERSION_02 / f"orders-{name}.safetensors"
-                self.assertEqual(*self.predict(model, VERSION_02 / "orders.csv", *interval))
-
     def test_models_of_0_3_predict_the_same(self):
         for name, options in (("classifier", []), ("regressor", ["--interval", 0.9])):
             with self.subTest(name):
                 model = MODELS_03 / f"parcels-{name}.safetensors"
                 self.assertEqual(*self.predict(model, MODELS_03 / "parcels.csv", *options))
 
-    def test_f1_of_0_2_is_the_macro_average(self):
-        for name, expected in (("classifier", {"f1_macro"}), ("multiclass", {"f1", "f1_macro"})):
-            shown = self.place.client("model", "show", VERSION_02 / f"orders-{name}.safetensors", at="")
-            self.assertEqual(shown["metrics"].keys() & {"f1", "f1_macro"}, expected)
-
-    def test_models_with_a_backbone_predict_the_same_up_to_rounding(self):
+    def test_converted_models_with_a_backbone_predict_the_same_up_to_rounding(self):
         """Embeddings depend on the CPU and on the version of ONNX Runtime."""
         for name, data in (("orders-backbone", "orders.csv"), ("images-head", "images")):
-            actual, expected = self.predict(VERSION_02 / f"{name}.safetensors", VERSION_02 / data)
+            actual, expected = self.predict(MODELS_03 / f"{name}.safetensors", MODELS_03 / data)
             for now, then in zip(actual, expected, strict=True):
                 columns = [column for column in then if column.startswith("probability of ")]
                 self.assertTrue(columns)
@@ -78,14 +53,6 @@ class Upgrade(unittest.TestCase):
     def restore_state(self, version):
         (self.place.directory / "backup").write_bytes(gzip.decompress((version / "state.backup.gz").read_bytes()))
         self.place.client("restore", "backup", "--state-dir", "state")
-
-    def test_state_directory_of_0_2(self):
-        self.extract_state(VERSION_02)
-        self.check_store_of_0_2()
-
-    def test_backup_of_0_2(self):
-        self.restore_state(VERSION_02)
-        self.check_store_of_0_2()
 
     def test_state_directory_of_0_3(self):
         self.extract_state(VERSION_03)
@@ -127,44 +94,3 @@ class Upgrade(unittest.TestCase):
             self.assertEqual(client("job", "follow", "paused")["parameters_sha256"], expected["paused_hash"])
         client("file", "rm", "scores.csv")
         self.assertEqual(client("gc")["jobs"], ["saved"])
-
-    def check_store_of_0_2(self):
-        place, client = self.place, self.place.client
-        expected = json.loads((VERSION_02 / "state.expected.json").read_text())
-        expected["jobs"]["paused"] = "cancelled"
-        coordinator = place.add_coordinator("--state-dir", place.directory / "state")
-        place.leader()
-        coordinator.kill()  # The migrated store must load too.
-        coordinator.start()
-        place.add_node(task_delay=None)
-
-        self.assertEqual({job["job_id"]: job["state"] for job in client("job", "list")}, expected["jobs"])
-        for job, digest in expected["hashes"].items():
-            self.assertEqual(client("job", "show", job)["parameters_sha256"], digest)
-            client("job", "output", job, "--output", f"{job}.safetensors")
-            self.assertEqual(client("model", "show", f"{job}.safetensors")["parameters_sha256"], digest)
-        self.assertEqual(len(client("job", "follow", "rounds")["rounds"]), 3)
-        self.assertEqual([row["label"] for row in client("job", "output", "predict")["predictions"]],
-                         [row["label"] for row in expected["predictions"]["late@1"]])
-        client("job", "output", "predict", "--output", "output.csv")
-        self.assertIn("late", rows_of(self.place.directory / "output.csv")[0])
-        for model, predictions in expected["predictions"].items():
-            self.assertEqual(client("predict", model, VERSION_02 / "orders.csv")["predictions"], predictions)
-
-        unfinished = client("job", "show", "paused")
-        self.assertEqual(unfinished["reason"], "upgraded")
-        self.assertIn("submit it again", unfinished["message"])
-        client("job", "output", "paused", "--output", "partial.safetensors")
-        self.assertEqual(client("model", "show", "partial.safetensors")["parameters_sha256"], unfinished["parameters_sha256"])
-        again = client(*"train store:tables/orders.csv@1 --ignore note --label price --hidden 8 --epochs 1 --rounds 60".split())
-        self.assertEqual(again["parameters_sha256"], expected["paused_hash"])
-
-        for version, rows in ((1, 150), (2, 6)):
-            client("file", "get", f"tables/orders.csv@{version}", f"{version}.csv")
-            self.assertEqual(len(rows_of(place.directory / f"{version}.csv")), rows)
-
-        connection = http.client.HTTPConnection(HOST, coordinator.http_port, timeout=60)
-        self.addCleanup(connection.close)
-        connection.request("POST", "/api/v1/session", json.dumps({"name": "vic", "password": "password of vic"}),
-                           {"Content-Type": "application/json"})
-        self.assertEqual(json.load(connection.getresponse())["role"], "viewer")

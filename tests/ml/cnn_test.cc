@@ -117,8 +117,7 @@ class Cnn : public testing::Test {
   [[nodiscard]] TrainedBackbone backbone(const FitResult& result) const {
     const LearnerPtr learner = make_cnn_learner(config);
     EXPECT_EQ(fit_record_defect(result.training.delta, *learner, {}), "");
-    return learner->trained_backbone(decode_fit_records(result.training.delta).at(0).parameters)
-        .value();
+    return learner->trained_backbone(decode_fit_record(result.training.delta).parameters).value();
   }
 
   CnnConfig config = {.source = "test", .epochs = 3, .batch_size = 8, .learning_rate = 0.1};
@@ -226,7 +225,7 @@ TEST_F(Cnn, RoundsAverageTheStatisticsAndValidateOnAllShards) {
   const FitResult result = fit_in_rounds({images(10), images(30)});
   EXPECT_EQ(parameters_from<float>(backbone(result).file).at(1), 20);
   EXPECT_TRUE(backbone(result).scores.empty());
-  EXPECT_EQ(decode_fit_records(result.training.delta).at(0).held_out.rows.size(), 40U);
+  EXPECT_EQ(decode_fit_record(result.training.delta).held_out.rows.size(), 40U);
   EXPECT_EQ(result.progress.curve.back().validation_error, 0);
 }
 
@@ -242,8 +241,7 @@ TEST_F(Cnn, ManyClassesAreScoredOnASampleOfTheHeldOutImages) {
   shard.labels.resize(shard.rows);
   for (const FitResult& result : {fit(shard), fit_in_rounds({shard, shard})}) {
     EXPECT_EQ(fit_record_defect(result.training.delta, *make_cnn_learner(config), {}), "");
-    const std::vector<std::uint32_t> rows =
-        decode_fit_records(result.training.delta).at(0).held_out.rows;
+    const std::vector<std::uint32_t> rows = decode_fit_record(result.training.delta).held_out.rows;
     ASSERT_EQ(rows.size(), scored_images_max(config.classes));
     EXPECT_GT(rows.back(), shard.rows - 10);  // A prefix would miss the last classes.
   }

@@ -106,7 +106,7 @@ TEST(CompactRows, TrainToAKnownChecksumWithAnyThreadCount) {
   ASSERT_TRUE(is_threaded(rule.topology, 600));
   for (const int threads : {1, 3}) {
     const std::string record = fitted_record(rule, compact_shard(1200, rule), {}, threads);
-    EXPECT_EQ(checksum(decode_fit_records(record).at(0).parameters), 3883888179807040423U);
+    EXPECT_EQ(checksum(decode_fit_record(record).parameters), 3883888179807040423U);
   }
 }
 
@@ -124,7 +124,7 @@ TEST(CompactRows, FitPredictsItsHeldOutBlocksWithoutReadingTheirLabels) {
   const FitSpec refit = {.fold = 1, .refit_epoch = 1};
   const std::string refitted = fitted_record(rule, shard, refit);
   const std::string bytes = fitted_record(rule, shard, {.fold = 1});
-  const FitRecord record = decode_fit_records(bytes).at(0);
+  const FitRecord record = decode_fit_record(bytes);
   ASSERT_EQ(record.held_out.rows.size(), 30U);
   CompactReference reference(rule, parameters_from<double>(record.parameters));
   for (std::size_t n = 0; n < 30; ++n) {
@@ -134,7 +134,7 @@ TEST(CompactRows, FitPredictsItsHeldOutBlocksWithoutReadingTheirLabels) {
     EXPECT_NEAR(record.held_out.outputs[n * 3], reference.outputs(shard, row)[0], 1e-10);
     shard.labels[row] = 2;
   }
-  EXPECT_TRUE(decode_fit_records(fitted_record(rule, shard, {.fold = 1})).at(0).parameters ==
+  EXPECT_TRUE(decode_fit_record(fitted_record(rule, shard, {.fold = 1})).parameters ==
               record.parameters);
   EXPECT_TRUE(fitted_record(rule, shard, refit) != refitted);
 }

@@ -39,7 +39,7 @@ std::vector<double> trained_member(const TrainingConfig& rule,
                                    std::uint32_t fold) {
   const std::string request = encode_fit_request({.spec = {.fold = fold}});
   const FitResult result = run_fit(rule, prepare_samples(shard, rule), request, "", {});
-  return parameters_from<double>(decode_fit_records(result.training.delta).at(0).parameters);
+  return parameters_from<double>(decode_fit_record(result.training.delta).parameters);
 }
 
 TEST(Ensemble, MemberEqualsASingleNetworkTrainedWithoutItsFold) {

@@ -2,6 +2,7 @@
 
 #include <cmath>
 #include <functional>
+#include <list>
 #include <set>
 #include <string>
 #include <vector>
@@ -23,7 +24,7 @@ class PortfolioJob : public testing::Test {
  protected:
   /// `error_of` gives a candidate's prediction, or NaN to let it diverge.
   void run(const std::function<double(std::uint32_t)>& error_of, std::uint32_t best_epoch = 10) {
-    bytes.clear();
+    records.clear();
     done.clear();
     double work = 0;
     for (Stage stage; !(stage = next_stage(portfolio, done)).fits.empty();) {
@@ -32,11 +33,11 @@ class PortfolioJob : public testing::Test {
         const std::string network(spec.keeps_member ? network_bytes(rule) : 0, '\0');
         const double error = error_of(spec.candidate);
         const HeldOut held_out = {{spec.fold}, {0}, {}, {error}};
-        bytes += encode_fit_record(
-            std::isnan(error) ? FitRecord{spec} : FitRecord{spec, best_epoch, held_out, network});
+        done.push_back(decode_fit_record(records.emplace_back(encode_fit_record(
+            std::isnan(error) ? FitRecord{spec}
+                              : FitRecord{spec, best_epoch, held_out, network}))));
         work += fit_work(rule, 100);
       }
-      done = decode_fit_records(bytes);
       ASSERT_LE(done.size(), stage.fit_count);
       ASSERT_LE(stage.fit_count, fit_count_max(portfolio));
     }
@@ -65,7 +66,7 @@ class PortfolioJob : public testing::Test {
                                .members = 4};
   const LearnerPtr learner = std::make_shared<MlpLearner>(base);
   Portfolio portfolio = {.candidates = {learner, learner, learner}, .pilot_folds = 2};
-  std::string bytes;
+  std::list<std::string> records;  // The members of `done` point into them.
   std::vector<FitRecord> done;
   Selection selection;
   std::vector<WeightedMember> members;

@@ -54,7 +54,7 @@ class BoostedTrees : public testing::TestWithParam<std::uint32_t> {
   FitRecord fit_record() {
     bytes = fit().training.delta;
     EXPECT_EQ(fit_record_defect(bytes, TreeLearner(config), {}), "");
-    return decode_fit_records(bytes).at(0);
+    return decode_fit_record(bytes);
   }
 
   /// Predicts all rows with a member that has been stored and loaded.

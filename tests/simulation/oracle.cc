@@ -112,6 +112,7 @@ void Oracle::check_fit(const job::Commit& commit) {
           "identical_weights",
           job_.id);
   result_ += record;
+  records_.push_back(ml::decode_fit_record(record_bytes_.emplace_back(record)));
   if (expected_.round == fits_.size()) {
     plan_fits();
   }
@@ -158,8 +159,7 @@ void Oracle::aggregate(const job::RoundReport& report) {
 }
 
 void Oracle::plan_fits() {
-  const ml::Stage stage =
-      ml::next_stage(job_.specification.ensemble()->portfolio, ml::decode_fit_records(result_));
+  const ml::Stage stage = ml::next_stage(job_.specification.ensemble()->portfolio, records_);
   fits_.insert(fits_.end(), stage.fits.begin(), stage.fits.end());
 }
 

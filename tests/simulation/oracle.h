@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <list>
 #include <set>
 #include <string>
 #include <utility>
@@ -39,6 +40,8 @@ class Oracle {
   std::vector<ml::FitSpec> fits_;  // Of all stages so far.
   std::string weights_;
   std::string result_;  // The weights that are kept, or the concatenated fits.
+  std::list<std::string> record_bytes_;
+  std::vector<ml::FitRecord> records_;  // Of the fits. They point into `record_bytes_`.
   ml::ServerState server_;
   std::pair<std::uint64_t, double> best_rank_{UINT64_MAX, 0};
 };

@@ -175,36 +175,22 @@ TEST(NgramInput, KeepsTheRarestTermsOfALongText) {
   EXPECT_THAT(pairs, ElementsAre(1, 0.6F, 3, 0.8F));
 }
 
-TEST(NgramInput, KeepsWordsBeforeRarerTermsUnlessLegacy) {
-  NgramInput input = {.terms = {"#bcd", "abcd"}, .idf = {9, 1}, .slots = 1};
+TEST(NgramInput, KeepsWordsBeforeRarerTerms) {
+  const NgramInput input = {.terms = {"#bcd", "abcd"}, .idf = {9, 1}, .slots = 1};
   std::vector<float> pairs(2);
   input.encode("abcd", pairs);
   EXPECT_THAT(pairs, ElementsAre(2, 1));
-  input.is_legacy = true;
-  input.encode("abcd", pairs);
-  EXPECT_THAT(pairs, ElementsAre(1, 1));
 }
 
-TEST(NgramInput, FindsEmojiUnspacedWordsAndLateWordsUnlessLegacy) {
+TEST(NgramInput, FindsEmojiUnspacedWordsAndLateWords) {
   for (const auto& [term, text] :
        std::vector<std::pair<std::string, std::string>>{{"東京", "明日東京へ"},
                                                         {"ok", "\u2764\uFE0Fok"},
                                                         {"👍", "yes👍🏽"},
                                                         {"end", std::string(9000, ' ') + "end"}}) {
-    for (const bool is_legacy : {false, true}) {
-      std::vector<float> pairs(2);
-      NgramInput{.terms = {term}, .idf = {1}, .is_legacy = is_legacy}.encode(text, pairs);
-      EXPECT_EQ(pairs[0] == 0, is_legacy) << term;
-    }
-  }
-}
-
-TEST(NgramInput, IsLegacyIfTheModelNamesNoTokenizer) {
-  for (const bool is_legacy : {false, true}) {
-    const NgramInput input = {.terms = {"a"}, .idf = {1}, .is_legacy = is_legacy};
-    const Encoder encoder({{"text", "y"}, {"y"}, true}, {{"text", input}}, true);
-    EXPECT_EQ(encoder.text().find("tokenizer") == std::string::npos, is_legacy);
-    EXPECT_EQ(Encoder::from_text(encoder.text()), encoder);
+    std::vector<float> pairs(2);
+    NgramInput{.terms = {term}, .idf = {1}}.encode(text, pairs);
+    EXPECT_NE(pairs[0], 0) << term;
   }
 }
 

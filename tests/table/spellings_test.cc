@@ -176,19 +176,6 @@ TEST(ColumnTyping, GivesThePointOneMeaningPerColumn) {
   EXPECT_EQ(table.notes.at(0).code, "ambiguous_decimal");
 }
 
-TEST(ColumnTyping, ReadsMixedDecimalSeparatorsAsAnOlderModelDid) {
-  Header header;
-  header.has_legacy_cells = true;
-  const Table table = parse_table("a;b\n2.125;2.125\n2.12;1.000,5\n3;2.12\n",
-                                  "t",
-                                  header.read_options({.format = {.decimal = ','}}));
-  EXPECT_EQ(column_strings(table, 0), (Texts{"2125", "2.12", "3"}));
-  EXPECT_TRUE(table.columns[1].cells[2].is_number());
-  EXPECT_TRUE(table.notes.empty());
-  const Table outvoted = parse_table("a;b\n2.5;1,5\n3.5;2,5\n", "t", header.read_options());
-  EXPECT_EQ(column_strings(outvoted, 1), (Texts{"1,5", "2,5"}));
-}
-
 TEST(ColumnTyping, RejectsAnAmbiguousFieldOfARecord) {
   const Encoder plain = Encoder::plain(1, 1);
   const auto read = [&](const std::string& field) {
@@ -197,7 +184,6 @@ TEST(ColumnTyping, RejectsAnAmbiguousFieldOfARecord) {
   };
   EXPECT_EQ(read("1.250"), 1.25);
   EXPECT_ANY_THROW(read("1,250"));
-  EXPECT_ANY_THROW(read("12%"));
 }
 
 TEST(ColumnTyping, ReportsAnAmbiguousDateOrder) {

@@ -9,7 +9,7 @@ export type Curve = Record<"epoch" | Measure, number>[];
 
 const mean = (values: number[]) => values.reduce((sum, value) => sum + value, 0) / values.length;
 
-/** Jobs report a score if the user chose a metric, except those of release 0.2. */
+/** Jobs report a score if the user chose a metric. */
 const hasScores = (job: Job) =>
   job.finished.some(({ score, tasks }) => (tasks[0]?.curve[0]?.score ?? score) != null) ||
   job.fits.some(({ curve }) => curve[0]?.score != null);

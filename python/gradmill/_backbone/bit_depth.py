@@ -22,26 +22,19 @@ def is_deep_colour(image: ImageFile.ImageFile) -> bool:
     return is_wide and image.mode in ("RGB", "RGBA")
 
 
-def reduce_depth(image: Image.Image, deep_colour: bool, rescale: bool) -> tuple[Image.Image, str]:
-    """Return an image that Pillow can convert to RGB, and a warning or an empty string.
-
-    Without `rescale`, 16-bit values are shifted and others are clipped, as in version 0.2.
-    """
+def reduce_depth(image: Image.Image, deep_colour: bool) -> tuple[Image.Image, str]:
+    """Return an image that Pillow can convert to RGB, and a warning or an empty string."""
     if deep_colour:
         if np.asarray(image)[..., :3].max() >= 64:  # More than 14 bits are in use.
             return image, ""
-        if rescale:
-            raise InvalidInputError("the image is too dark for 16-bit colour", "pixel_range")
-        return image, "contrast_lost"
+        raise InvalidInputError("the image is too dark for 16-bit colour", "pixel_range")
     if not image.mode.startswith(("I", "F")):
         return image, ""
 
     values, is_16_bit = np.asarray(image), image.mode.startswith("I;16")
     black, width = _infer_range(*_value_range(values), image.mode == "F")
-    is_plain = (black, width) == (0, 1 << 16 if is_16_bit else 1 << 8)
-    if is_plain or not rescale:
-        plain = Image.fromarray((values >> 8).astype(np.uint8)) if is_16_bit else image
-        return plain, "" if is_plain else "contrast_lost"
+    if (black, width) == (0, 1 << 16 if is_16_bit else 1 << 8):
+        return Image.fromarray((values >> 8).astype(np.uint8)) if is_16_bit else image, ""
     if not np.isfinite(width):
         raise InvalidInputError("the image has values that are not finite", "pixel_range")
     levels = np.subtract(values, black, dtype=np.float64)

@@ -44,8 +44,6 @@ class ImageTransform:
     scale: float = 1 / 255
     mean: Sequence[float] = (0.485, 0.456, 0.406)
     deviation: Sequence[float] = (0.229, 0.224, 0.225)
-    rescale_depth: bool = True
-    """Whether the range of an image with more than 8 bits is inferred from its values."""
 
     @classmethod
     def for_training(cls, side: int) -> Self:
@@ -53,15 +51,15 @@ class ImageTransform:
         return cls(resize=(side, side), crop=(side, side), interpolation="bicubic")
 
     def whole(self) -> Self:
-        """Return the transform for trained heads, which keeps the edges and the contrast.
+        """Return the transform for trained heads, which keeps the edges.
 
         Stored heads and cached embeddings depend on its exact result.
         """
-        return replace(self, resize=self.crop, rescale_depth=True)
+        return replace(self, resize=self.crop)
 
     def resize_and_crop(self, item: bytes) -> tuple[Image.Image, str]:
         """Return the part of an image file that a network sees, with the warning of `decode`."""
-        image, warning = decode(item, rescale_depth=self.rescale_depth)
+        image, warning = decode(item)
         image = image.resize(self._resized(image), Image.Resampling[self.interpolation.upper()])
         height, width = self.crop
         left, top = self._half(image.width - width), self._half(image.height - height)
@@ -88,9 +86,7 @@ class ImageTransform:
         return round(margin / 2) if self.round_crop else margin // 2
 
 
-def decode(
-    item: bytes, draft_size: int | None = None, rescale_depth: bool = True
-) -> tuple[Image.Image, str]:
+def decode(item: bytes, draft_size: int | None = None) -> tuple[Image.Image, str]:
     """Return the first frame of an image file: upright, in RGB, and white where transparent.
 
     The second result is the warning of `reduce_depth`.
@@ -105,7 +101,7 @@ def decode(
             deep_colour = is_deep_colour(image)
             image.load()
             ImageOps.exif_transpose(image, in_place=True)
-            reduced, warning = reduce_depth(image, deep_colour, rescale_depth)
+            reduced, warning = reduce_depth(image, deep_colour)
             return _to_rgb(reduced), warning
 
 

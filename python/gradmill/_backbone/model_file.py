@@ -68,12 +68,12 @@ def write(file: IO[bytes], backbone: Backbone, labels: list[str]) -> None:
 
 
 def is_damaged(file: IO[bytes]) -> bool:
-    """Return whether a file is known to be damaged. Files of earlier versions have no checksum."""
+    """Return whether a file is damaged or outdated. Files of version 0.3 have no checksum."""
     try:
         header, _ = _read_header(file.fileno())
         file.seek(_LENGTH.size)
         if file.read(len(_CHECKSUM_PREFIX)) != _CHECKSUM_PREFIX:
-            return bool(header["__metadata__"]["format"] == _FORMAT)
+            return bool(header["__metadata__"]["format"] != "gradmill 6")
     except (KeyError, TypeError, ValueError, struct.error):
         return True
     return file.read(_CHECKSUM_DIGITS) != _checksum(iter(lambda: file.read(1 << 20), b""))

@@ -34,7 +34,7 @@ class Output(NamedTuple):
 
     values: Vector
     warning: str
-    """How the item was changed: ``truncated``, ``rescaled``, ``contrast_lost`` or empty."""
+    """How the item was changed: ``truncated``, ``rescaled`` or empty."""
 
 
 class Network:
@@ -148,7 +148,6 @@ def _create_session(graph: bytes) -> Any:
 
 
 def _image_encoder(settings: dict[str, Any], input_name: str) -> Encoder:
-    settings = {"rescale_depth": False} | settings  # Files of version 0.2 lack the key.
     transform = ImageTransform(
         **{key: settings[key] for key in ImageTransform.__dataclass_fields__}
     )

@@ -37,11 +37,11 @@ def import_model(source: str, output: Path | None = None, labels: list[str] | No
     cached = _cache_path(quote(source.removeprefix("hf:"), safe="@"))
     if not cached.exists() or _is_damaged(cached):
         _build_file(source, cached, None)
-    elif _is_outdated(cached):
+    elif _lacks_weights(cached):
         try:
             _build_file(source, cached, None)
         except (InvalidInputError, UnavailableError) as error:
-            print(f"warning: using the cached import of version 0.2 and its preprocessing: {error}")
+            print(f"warning: using the cached import, which cannot be fine-tuned: {error}")
     _trim_cache(cached)
     if output:
         with cached.open("rb") as original, _replacing(output) as copy:
@@ -64,19 +64,16 @@ def _trim_cache(used: Path) -> None:
 def _is_damaged(path: Path) -> bool:
     with path.open("rb") as file:
         if is_damaged := model_file.is_damaged(file):
-            print(f"the cached file {path} is damaged, so the model is imported again")
+            print(f"the cached file {path} is damaged or outdated, so the model is imported again")
     return is_damaged
 
 
-def _is_outdated(path: Path) -> bool:
-    """Return whether a file was imported before prompts, deep images or fine-tuning existed."""
+def _lacks_weights(path: Path) -> bool:
+    """Return whether a file was imported before the extra for fine-tuning was installed."""
     with path.open("rb") as file:
         description = model_file.read_description(file.fileno())
     is_fine_tunable = description["architecture"] in model_file.FINE_TUNABLE
-    if is_fine_tunable and "weights_sha256" not in description and has_extra("finetune"):
-        return True
-    settings = description["preprocessing"]
-    return "prompt" not in settings and "rescale_depth" not in settings
+    return is_fine_tunable and "weights_sha256" not in description and has_extra("finetune")
 
 
 def _build_file(source: str, path: Path | None, labels: list[str] | None) -> Path:

@@ -21,7 +21,6 @@ from servers import wait_until
 from servers.process import http_request
 
 from gradmill import Client, ImageClassifier
-from gradmill._backbone import model_file
 
 pytestmark = pytest.mark.timeout(900)
 
@@ -239,20 +238,6 @@ def test_fine_tuning_over_http(cluster):
     assert "fine_tuned_error" in cluster.client("job", "follow", "web")["metrics"]
     cluster.client("model", "export", "web@1", "--output", "web.safetensors")
     assert served_accuracy(cluster, "web.safetensors") > 0.2
-
-
-def test_an_import_without_weights_does_not_hide_a_short_name(cluster):
-    """Version 0.2 imported only the graph."""
-    cluster.client("model", "import", "resnet18", "--model", "old", at="")
-    with (cluster.directory / "old.safetensors").open("rb") as file:
-        backbone = model_file.read(file.fileno())  # This skips the weights.
-    del backbone.description["weights_sha256"]
-    with (cluster.directory / "old.safetensors").open("wb") as file:
-        model_file.write(file, backbone, [str(n) for n in range(1000)])
-    recipe = "train", "few", *FINE_TUNE, "--epochs", 1, "--backbone"
-    assert "without the weights" in cluster.run("gradmill", *recipe, "old").stderr
-    cluster.client("model", "import", "old.safetensors", "--model", "resnet18")
-    assert "fine_tuned_error" in cluster.client(*recipe, "resnet18")["metrics"]
 
 
 def test_a_validation_class_whose_training_images_are_unreadable(cluster):

@@ -127,8 +127,6 @@ class JobStore {
   /// `pending`. Only deleting such a job removes that content.
   [[nodiscard]] virtual std::vector<std::string> jobs_with_deleted_content(
       const Deletions& pending) = 0;
-  /// Makes the model files that version 0.2 stored whole share their backbones.
-  virtual void share_backbones() = 0;
   /// Returns the space in use by kind.
   [[nodiscard]] virtual SpaceUsage space() = 0;
   /// Returns the total size of the stored blobs in bytes.

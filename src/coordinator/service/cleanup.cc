@@ -38,9 +38,8 @@ struct Cleanup {
       attempt([&] { delete_file_versions(); });
     }
     attempt([&] { report(coordinator.collector().collect_after([&] { release_blobs(); })); });
-    // These steps write before they delete, so they come last in case the disk was full.
+    // This step writes before it deletes, so it comes last in case the disk was full.
     attempt([&] { files.repack(); });
-    attempt([&] { store.share_backbones(); });
     attempt([&] {  // Some steps free their space without a collection.
       response.bytes = std::max(response.bytes,
                                 response.stored_bytes - static_cast<std::int64_t>(store.bytes()));

@@ -261,10 +261,6 @@ std::unique_ptr<SqlConnection> open_backup(const DatabaseName& name) try {
   const auto version = static_cast<std::int64_t>(manifest_value(*backup, "schema_version"));
   check_schema_version(name, version);
   static_assert(kSchemaVersion == 5, "backups of released schemas must be migrated when restored");
-  if (version < 3) {  // Later schemas have the same tables, and the next leader upgrades the jobs.
-    throw name.refusal("was written by a development version of gradmill",
-                       "restore it with that version");
-  }
   if (checksum_tables(*backup) != manifest_value(*backup, "checksum")) {
     throw name.corrupt("rows are missing");
   }

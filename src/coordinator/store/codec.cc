@@ -23,9 +23,6 @@ T Codec<T>::decode(std::string_view text) try {
   if constexpr (std::same_as<T, JobAdded>) {
     JsonMapping::require_valid(value.definition.specification != nullptr, "job");
   }
-  if constexpr (std::same_as<T, ModelVersion>) {
-    decode_json<LegacyNetworks>(text).upgrade(value);
-  }
   return value;
 } catch (const Error& error) {
   throw Error(ErrorCode::kFailed,

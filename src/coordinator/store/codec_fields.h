@@ -221,42 +221,6 @@ void visit_fields(MaybeConst<ModelVersion> auto& version, const auto& field) {
   field("has_scales", version.has_scales);
 }
 
-/// The fields that a ModelVersion of release 0.2 has instead of its shape and member groups. They
-/// describe its first network.
-struct LegacyNetworks {
-  ml::Topology topology;
-  std::string activation;
-  std::string precision;
-  std::uint32_t members = 1;
-  std::uint32_t spec_row_width = 0;
-
-  /// Also renames its scores. Does nothing if the record has no such fields.
-  void upgrade(ModelVersion& version) const {
-    if (!topology.units.empty()) {
-      version.row_width = spec_row_width > 0 ? spec_row_width : topology.features();
-      version.outputs = topology.outputs();
-      const ml::MemberDescription description = {
-          topology_text(topology), {{"activation", activation}, {"precision", precision}}};
-      version.members = {{"mlp", description, members, 1}};
-      ModelLineage& lineage = version.lineage;
-      upgrade_metrics(lineage.metrics, version.labels.size());
-      if (lineage.metric == "f1") {
-        using Entry = std::pair<std::string, std::string>;
-        lineage.metric = "f1_macro";
-        std::ranges::replace(lineage.rule, Entry("metric", "f1"), Entry("metric", lineage.metric));
-      }
-    }
-  }
-};
-
-void visit_fields(LegacyNetworks& networks, const auto& field) {
-  field("units", networks.topology.units);
-  field("activation", networks.activation);
-  field("precision", networks.precision);
-  field("members", networks.members);
-  field("spec_row_width", networks.spec_row_width);
-}
-
 void visit_fields(MaybeConst<ModelAliases> auto& aliases, const auto& field) {
   field("model", aliases.model);
   field("last_version", aliases.last_version);

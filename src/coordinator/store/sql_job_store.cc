@@ -118,25 +118,6 @@ class SqlJobStore final : public JobStore {
     return find_jobs_with_deleted_content(*database_.reader(), catalog_, pending);
   }
 
-  void share_backbones() override {
-    std::set<BlobRef> wholes;
-    {
-      const PooledConnection sql = database_.reader();
-      schema::kModels.scan(*sql, [&](const Document& row) {
-        const auto version = deserialize<ModelVersion>(row.content);
-        if (version.backbone && find_parts(*sql, version.file.digest.hex()).empty()) {
-          wholes.insert(version.file);
-        }
-      });
-    }
-    BlobCache buffers;
-    for (const BlobRef& ref : wholes) {
-      if (const std::optional<Blob> file = read_blob(ref, &buffers)) {
-        static_cast<void>(catalog_.put({&*file, 1}));
-      }
-    }
-  }
-
   [[nodiscard]] SpaceUsage space() override {
     const PooledConnection sql = database_.reader();
     SpaceUsage used = {

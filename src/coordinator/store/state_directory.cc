@@ -88,8 +88,8 @@ void StateDirectory::check_entries() const {
         " was written by gradmill 0.1, whose format is no longer supported, and was left "
         "unchanged; "
         "to keep its models, start a 0.1 coordinator on it and run 'gradmill model export "
-        "NAME@VERSION --output FILE' for each, then start this version with a new --state-dir and "
-        "run 'gradmill model import FILE --model NAME'");
+        "NAME@VERSION --output FILE' for each, then start gradmill 0.3 with a new --state-dir, "
+        "run 'gradmill model import FILE --model NAME', and upgrade that");
   }
   // Other files are tolerated once the directory is known to be gradmill's.
   const bool is_in_use = path_exists(database_path()) || path_exists(blobs_path() + "/gradmill");

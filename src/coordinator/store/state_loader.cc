@@ -16,9 +16,6 @@
 namespace gradmill::coordinator::storage {
 namespace {
 
-/// The kernel ID of a store that has recorded none: the tuned kernel of version 0.2.
-constexpr const char* kInitialKernelId = "lanes64-3";
-
 std::string chosen_kernel_name() { return std::string(ml::name_of(ml::chosen_kernel())); }
 
 template <class T>
@@ -76,7 +73,7 @@ class StateLoader {
         std::max(keep_jobs, parse_integer<std::uint32_t>(setting("keep_jobs")).value_or(1));
     schema::kSettings.put(*sql, {"keep_jobs", 0, std::to_string(state_.keep_jobs)});
     schema::kSettings.put(*sql, {"kernel", 0, chosen_kernel_name()});
-    kernel_id_ = schema::kSettings.get(*sql, "kernel_id").value_or(kInitialKernelId);
+    kernel_id_ = schema::kSettings.get(*sql, "kernel_id").value_or("");
     sql->commit();
   }
 
@@ -87,9 +84,8 @@ class StateLoader {
     if (kernel_id_ == current) {
       return;
     }
-    const bool is_upgrade = kernel_id_ == ml::kernel_id();  // Version 0.2 used only the kernel.
     for (StoredJob& job : state_.jobs) {
-      if (!is_upgrade && (!has_ended(job.state) || job.end.resumable)) {
+      if (!has_ended(job.state) || job.end.resumable) {
         fail(job,
              "kernel_changed",
              "the coordinator's kernel changed to " + current +

@@ -64,7 +64,7 @@ class Store {
 };
 
 /// Opens the store, creating it or migrating its schema as needed. Throws Error(kInvalidInput), and
-/// changes nothing, if it is unreachable, corrupt, foreign, or of version 0.1 or a newer schema.
+/// changes nothing, if it is unreachable, corrupt, foreign, or of an unsupported version.
 [[nodiscard]] std::unique_ptr<Store> open_store(const StoreLocation& location);
 
 }  // namespace gradmill::coordinator

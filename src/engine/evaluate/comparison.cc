@@ -128,7 +128,7 @@ void ComparisonBuilder::describe_task(const model::Signature& signature,
 
 std::vector<std::uint32_t> ComparisonBuilder::add_classes(const std::vector<std::string>& labels) {
   const std::vector<std::string> earlier = result_.labels;
-  const model::LabelIndex index(earlier, {});
+  const model::LabelIndex index(earlier);
   std::vector<std::uint32_t> classes;
   for (const std::string& label : labels) {
     classes.push_back(

@@ -171,7 +171,7 @@ std::vector<std::uint64_t> whole_class_counts(const TablePlan& plan, TableProfil
   const std::uint64_t labelled = training.totals().labelled;
   std::vector<std::uint64_t> classes(signature.labels.size());
   if (!classes.empty()) {
-    const model::LabelIndex index(signature.labels, signature.encoder.header());
+    const model::LabelIndex index(signature.labels);
     for (const auto& [label, rows] : training.frequencies(plan.job.schema.targets.front())) {
       if (const auto found = index.find(label)) {
         classes[*found] += rows;

@@ -299,18 +299,11 @@ class JobCreator {
   }
 
   [[nodiscard]] Backbone fine_tunable_backbone() const {
-    const auto decoded = [this](const Blob& file) {
-      return formats::decode_model(
-          (file.bytes != nullptr ? file : resolvers_.stored_blob(file.ref)).bytes, "the backbone");
-    };
-    const std::string name = options_.backbone.empty() ? "resnet18" : options_.backbone;
-    Backbone backbone = resolvers_.backbone(name);
-    formats::ModelFile model = decoded(backbone.file);
-    // An import by version 0.2 has no weights, and must not hide the short name.
-    if (is_short_name(name) && model.backbone.value().weights.empty()) {
-      backbone = local_backbone(expand_short_name(name), {.stop = options_.stop});
-      model = decoded(backbone.file);
-    }
+    Backbone backbone =
+        resolvers_.backbone(options_.backbone.empty() ? "resnet18" : options_.backbone);
+    const Blob& file = backbone.file;
+    const formats::ModelFile model = formats::decode_model(
+        (file.bytes != nullptr ? file : resolvers_.stored_blob(file.ref)).bytes, "the backbone");
     static_cast<void>(cnn_config(options_, &model));
     return backbone;
   }

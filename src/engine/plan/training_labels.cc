@@ -138,7 +138,7 @@ std::vector<std::string> class_labels(const table::Schema& schema,
     known = formats::numbered_labels(numbered_classes(schema, options));
   }
   std::vector<std::string> labels = known;
-  const model::LabelIndex index(known, inherited.encoder.header());
+  const model::LabelIndex index(known);
   // A known class takes the spelling of the data, unless the data has that class already.
   std::set<std::string_view> taken;
   for (const table::ValueFrequency& frequency : schema.classes) {

@@ -91,7 +91,6 @@ formats::ModelFile decode_initial_model(const SharedBytes& file, const TrainingO
   formats::ModelFile model = file->starts_with("PK\x03\x04")
                                  ? formats::decode_npz(*file, name, defaults)
                                  : formats::decode_model(file, name, defaults);
-  model.metadata.erase("legacy_cells");  // Training must read cells as the new model will.
   return model;
 }
 
@@ -102,7 +101,6 @@ table::ReadOptions read_options_for(const TrainingOptions& options,
     const auto signature =
         model::Signature::of(decode_initial_model(initial_model, options), options.init_from);
     reading.format = reading.format.with_defaults(signature.encoder.header().format);
-    reading.has_legacy_decimals = signature.encoder.header().has_legacy_cells;
     if (const table::Header& header = signature.encoder.header(); header.has_header) {
       reading.needed.emplace(header.names.begin(), header.names.end());
     }

@@ -223,9 +223,7 @@ ItemSet table_texts(const table::Table& table,
                     " is used",
          .remedy = {.option = "text_column", .advice = "choose the column with {}"}});
   }
-  // A model that was trained on a table also knows its missing values.
-  table::interpret_names(
-      texts, signature.text_columns.empty() ? table::Header() : signature.encoder.header());
+  texts.restore_text();
   ItemSet items;
   items.reserve(table.rows());
   for (std::size_t row = 0; row < table.rows(); ++row) {

@@ -31,12 +31,11 @@ constexpr std::uint64_t kSummaryBytesMax = std::uint64_t{16} << 20U;
 
 void check_fit_results(const ml::Portfolio& portfolio, std::span<const Blob> results) {
   for (const Blob& result : results) {
-    for (const ml::FitRecord& record : ml::decode_fit_records(*result.bytes)) {
-      const ml::LearnerPtr learner = portfolio.candidate(record.spec.candidate);
-      BinaryReader::require(learner != nullptr &&
-                            (record.best_epoch == 0 ||
-                             ml::fit_record_defect(*result.bytes, *learner, record.spec).empty()));
-    }
+    const ml::FitRecord record = ml::decode_fit_record(*result.bytes);
+    const ml::LearnerPtr learner = portfolio.candidate(record.spec.candidate);
+    BinaryReader::require(learner != nullptr &&
+                          (record.best_epoch == 0 ||
+                           ml::fit_record_defect(*result.bytes, *learner, record.spec).empty()));
   }
 }
 

@@ -11,9 +11,6 @@
 namespace gradmill::ml {
 namespace {
 
-/// Starts a list of records.
-constexpr std::string_view kFitRecordsHeader = "GMFITS01";
-
 void archive_fit_spec(auto& archive, auto& spec) {
   archive.field(spec.candidate);
   archive.field(spec.fold);
@@ -81,28 +78,23 @@ std::string encode_fit_record(const FitRecord& record) {
   return std::move(writer.bytes);
 }
 
-std::vector<FitRecord> decode_fit_records(std::string_view bytes) {
-  if (bytes.starts_with(kFitRecordsHeader)) {
-    bytes.remove_prefix(kFitRecordsHeader.size());
-  }
-  ArchiveReader reader = {bytes, "the result of a fit is malformed"};
-  std::vector<FitRecord> records;
-  while (!reader.rest.empty()) {
-    FitRecord& record = records.emplace_back();
-    archive_fit_record(reader, record);
-    record.parameters = reader.take(reader.read<std::uint64_t>(), 1);
-  }
-  return records;
+FitRecord decode_fit_record(std::string_view bytes) {
+  constexpr const char* kMalformed = "the result of a fit is malformed";
+  ArchiveReader reader = {bytes, kMalformed};
+  FitRecord record;
+  archive_fit_record(reader, record);
+  record.parameters = reader.take(reader.read<std::uint64_t>(), 1);
+  require_input(reader.rest.empty(), kMalformed);
+  return record;
 }
 
 std::string fit_record_defect(std::string_view bytes,
                               const Learner& learner,
                               const FitSpec& spec) try {
-  const std::vector<FitRecord> records = decode_fit_records(bytes);
-  if (bytes.starts_with(kFitRecordsHeader) || records.size() != 1 || records.front().spec != spec) {
+  const FitRecord record = decode_fit_record(bytes);
+  if (record.spec != spec) {
     return "it belongs to another fit";
   }
-  const FitRecord& record = records.front();
   if (record.best_epoch == 0 || !has_valid_shape(record.held_out, learner.problem()) ||
       !(spec.keeps_member ? learner.accepts(record.parameters) : record.parameters.empty())) {
     return "it does not match the hyperparameters";

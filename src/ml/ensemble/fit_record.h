@@ -64,9 +64,8 @@ struct FitRecord {
 [[nodiscard]] FitRequest decode_fit_request(std::string_view bytes);
 
 [[nodiscard]] std::string encode_fit_record(const FitRecord& record);
-/// Decodes one record, or the list of records that version 0.2 stored. `bytes` must outlive the
-/// result. Throws Error(kInvalidInput) for malformed bytes.
-[[nodiscard]] std::vector<FitRecord> decode_fit_records(std::string_view bytes);
+/// `bytes` must outlive the result. Throws Error(kInvalidInput) if they are malformed.
+[[nodiscard]] FitRecord decode_fit_record(std::string_view bytes);
 
 /// Returns why `bytes` cannot be the result of `spec` for `learner`, or an empty string.
 [[nodiscard]] std::string fit_record_defect(std::string_view bytes,

@@ -35,13 +35,4 @@ std::optional<double> value_of(const Metric& metric, const Metrics& metrics) {
   return found == metrics.end() ? std::nullopt : std::optional(found->second);
 }
 
-void upgrade_metrics(Metrics& metrics, std::size_t classes) {
-  if (const auto f1 = metrics.find("f1"); f1 != metrics.end()) {
-    metrics["f1_macro"] = f1->second;
-    if (classes == 2) {
-      metrics.erase(f1);
-    }
-  }
-}
-
 }  // namespace gradmill

@@ -63,7 +63,4 @@ inline constexpr std::array<Metric, 14> kMetrics = {{
   return metric == "f1" || metric == "average_precision";
 }
 
-/// Renames the scores of releases up to 0.2, whose `f1` was a macro average even for two classes.
-void upgrade_metrics(Metrics& metrics, std::size_t classes);
-
 }  // namespace gradmill

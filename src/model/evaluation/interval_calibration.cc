@@ -262,8 +262,7 @@ class DifficultyFitter {
     if (!ml::fit_record_defect(record, learner, spec).empty()) {
       return false;
     }
-    const ml::WeightedMember member = {
-        learner.member(ml::decode_fit_records(record).front().parameters, 1)};
+    const ml::WeightedMember member = {learner.member(ml::decode_fit_record(record).parameters, 1)};
     difficulty_.network.problem = learner.problem();
     difficulty_.network.members.push_back(member);
 

@@ -66,32 +66,6 @@ void rank_candidates(Leaderboard& board, const Metric& metric) {
   std::ranges::sort(board.candidates, {}, rank);
 }
 
-/// Converts the `candidates` of release 0.2, which were all MLPs and recorded only their loss.
-Leaderboard legacy_leaderboard(const formats::ModelFile& model) try {
-  const ml::Objective objective = model.problem.objective;
-  const Metric& metric =
-      metric_by_name(ml::has_classes(objective) ? "log_loss" : "rmse", objective);
-  Leaderboard board = {.metric = std::string(metric.name),
-                       .score = value_of(metric, stored_metrics(model))};
-  for (const auto& entry :
-       parse_ordered_json(model.metadata_value("candidates").substr(0, kLeaderboardBytesMax))) {
-    board.candidates.push_back(
-        {.candidate = entry.at("candidate").get<std::uint32_t>(),
-         .learner = "mlp",
-         .settings = fmt::format("hidden={} epochs={}",
-                                 fmt::join(entry.at("hidden").get<std::vector<int>>(), ","),
-                                 entry.at("epochs").get<int>()),
-         .score = entry.at("loss").get<double>(),
-         .weight = entry.at("weight").get<double>(),
-         .folds = entry.at("folds").get<std::uint32_t>()});
-  }
-  rank_candidates(board, metric);
-  board.candidates.resize(std::min(board.candidates.size(), kLeaderboardEntriesMax));
-  return board;
-} catch (const std::exception&) {
-  return {};
-}
-
 }  // namespace
 
 std::string setting_text(const nlohmann::ordered_json& setting, std::optional<int> digits) {
@@ -158,9 +132,7 @@ Leaderboard make_leaderboard(const JobSpecification& specification,
 }
 
 Leaderboard stored_leaderboard(const formats::ModelFile& model) {
-  return model.metadata.contains("candidates")
-             ? legacy_leaderboard(model)
-             : decode_leaderboard(model.metadata_value(kLeaderboardKey));
+  return decode_leaderboard(model.metadata_value(kLeaderboardKey));
 }
 
 }  // namespace gradmill::evaluation

@@ -8,7 +8,7 @@ namespace gradmill::evaluation {
 std::vector<ml::FitRecord> fit_records(std::span<const Blob> results) {
   std::vector<ml::FitRecord> records;
   for (const Blob& result : results) {
-    std::ranges::move(ml::decode_fit_records(*result.bytes), std::back_inserter(records));
+    records.push_back(ml::decode_fit_record(*result.bytes));
   }
   return records;
 }

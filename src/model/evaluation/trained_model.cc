@@ -326,10 +326,6 @@ std::vector<std::pair<std::string, std::string>> stored_hyperparameters(
       rule.emplace_back(part.substr(0, blank), part.substr(blank + 1));
     }
   }
-  if (model.metadata.contains("candidates")) {  // Release 0.2 described only the first candidate.
-    std::erase_if(
-        rule, [](const auto& entry) { return entry.first != "metric" && entry.first != "search"; });
-  }
   return rule;
 }
 

@@ -25,7 +25,7 @@ void check_exportable(const formats::ModelFile& model, const std::string& path);
 /// Writes `model` to `path` atomically. Throws Error(kInvalidInput), naming `path`, on failure.
 void write_model_file(const std::string& path, const formats::ModelFile& model);
 
-/// Reads and upgrades a model. Throws Error(kInvalidInput), naming `path`, if the file is
+/// Reads a model. Throws Error(kInvalidInput), naming `path`, if the file is
 /// unreadable, malformed, in ONNX format or larger than 1 GiB.
 [[nodiscard]] formats::ModelFile read_model_file(const std::string& path,
                                                  const formats::ImportOptions& options = {});

@@ -225,7 +225,7 @@ bool mentions_backbone(std::string_view bytes) {
 }  // namespace
 
 Error not_a_model(const std::string& name, const Error& why) {
-  return why.diagnostic().code == kDamagedModel
+  return why.diagnostic().code == kDamagedModel || why.diagnostic().code == kOutdatedModel
              ? with_context(name, why)
              : invalid_input(name + ": is not a model: " + plain_line(why.what()));
 }

@@ -60,6 +60,8 @@ struct ImportOptions {
 
 /// The diagnostic code of a model file that fails its checksum.
 inline constexpr const char* kDamagedModel = "damaged_model";
+/// That of a model file that is older than the previous release.
+inline constexpr const char* kOutdatedModel = "outdated_model";
 
 /// Creates the Error(kInvalidInput) that reports why the file `name` is not a valid model.
 [[nodiscard]] Error not_a_model(const std::string& name, const Error& why);
@@ -90,7 +92,7 @@ void store_decision(const ml::Decision& decision, ModelFile& model);
 /// Serialises a whole model file. A file with a backbone goes to a mapped temporary file.
 [[nodiscard]] SharedBytes encode_model_file(const ModelFile& model);
 
-/// Verifies, parses, upgrades and validates a complete safetensors model file. A backbone shares
+/// Verifies, parses and validates a complete safetensors model file. A backbone shares
 /// `bytes`. Safe for untrusted input: sizes are checked against the file before memory is
 /// allocated.
 ///

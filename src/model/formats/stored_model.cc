@@ -12,7 +12,7 @@
 #include "base/formats/text.h"
 #include "base/number.h"
 #include "model/formats/backbone_file.h"
-#include "model/formats/model_upgrade.h"
+#include "model/formats/foreign_model.h"
 
 namespace gradmill::formats {
 namespace {
@@ -31,6 +31,23 @@ std::uint32_t bounded_integer(const json& object,
     throw invalid_input(fmt::format("its {} must be an integer from {} to {}", key, low, high));
   }
   return value.get<std::uint32_t>();
+}
+
+/// Returns false for the file of another tool. Throws for a version that this release cannot read.
+bool is_native_format(const std::string& format) {
+  const bool is_native = format.starts_with("gradmill ");
+  if (!is_native || format == kModelFormat || format == kFormatWithoutChecksum) {
+    return is_native;
+  }
+  if (format.size() == kModelFormat.size() && format < kFormatWithoutChecksum) {
+    throw invalid_input(Diagnostic{
+        .code = kOutdatedModel,
+        .message = "was written by gradmill 0.1 or 0.2; convert it with gradmill 0.3 (gradmill "
+                   "model export OLD --output NEW.safetensors), or train it again if its inputs "
+                   "include percentages or free text, which are now read differently"});
+  }
+  throw invalid_input("its format is " + in_quotes(format) +
+                      ", which this release cannot read; use the release that wrote it");
 }
 
 Manifest read_manifest(StoredModel& stored) {
@@ -177,9 +194,8 @@ ModelFile load_stored_model(StoredModel stored, const ImportOptions& options) tr
   model.backbone = take_backbone(stored.tensors);
   std::ranges::for_each(stored.tensors, check_finite);
   const std::string format = stored.take("format");
-  const Manifest manifest = format == kModelFormat || format == kFormatWithoutChecksum
-                                ? read_manifest(stored)
-                                : upgrade_model(format, stored, options);
+  const Manifest manifest =
+      is_native_format(format) ? read_manifest(stored) : import_foreign_model(stored, options);
   model.problem = manifest.problem;
   model.problem.standardization = std::move(stored.standardization);
   check_standardization(model.problem);

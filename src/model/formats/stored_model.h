@@ -61,7 +61,7 @@ struct Manifest {
 [[nodiscard]] std::map<std::string, std::string> stored_metadata(const ModelFile& model);
 
 /// Validates `stored`, which may have any supported format version, and creates its members.
-/// Verifies the `parameters_sha256` of earlier versions. For kModelFormat, the caller must have
+/// Verifies the `parameters_sha256` of release 0.3. For kModelFormat, the caller must have
 /// verified the file's own checksums.
 [[nodiscard]] ModelFile load_stored_model(StoredModel stored, const ImportOptions& options);
 

@@ -147,8 +147,7 @@ std::optional<RowError> read_output(const worker::Response& response,
 
 RowWarning read_warning(const worker::Response& response) {
   for (const auto& [name, warning] : {std::pair("truncated", RowWarning::kTruncated),
-                                      std::pair("rescaled", RowWarning::kRescaled),
-                                      std::pair("contrast_lost", RowWarning::kContrastLost)}) {
+                                      std::pair("rescaled", RowWarning::kRescaled)}) {
     if (response.text("warning") == name) {
       return warning;
     }

@@ -200,7 +200,6 @@ std::optional<std::size_t> CategoricalInput::find(std::string_view text) const {
 ReadOptions Header::read_options(ReadOptions given) const {
   given.format = given.format.with_defaults(format);
   given.expected = names;
-  given.has_legacy_decimals = has_legacy_cells;
   return given;
 }
 
@@ -254,7 +253,6 @@ Encoder Encoder::plain(std::size_t features, std::size_t targets) {
   identity.median.reset();
   identity.is_clipped = false;
   Header header;
-  header.has_legacy_cells = true;  // Only its file can tell that a model is newer.
   std::vector<EncodedColumn> columns;
   for (std::size_t n = 1; n <= features + targets; ++n) {
     const std::string& name = header.names.emplace_back(std::to_string(n));
@@ -270,7 +268,6 @@ Encoder Encoder::plain(std::size_t features, std::size_t targets) {
 bool Encoder::is_plain() const {
   Encoder without_medians = *this;
   without_medians.header_.format.prefers_decimal_comma = false;  // Only a hint.
-  without_medians.header_.has_legacy_cells = true;
   for (EncodedColumn& column : without_medians.columns_) {
     if (auto* const number = std::get_if<NumericInput>(&column.input)) {
       number->median.reset();

@@ -118,9 +118,7 @@ struct Header {
   std::vector<std::string> identifiers{};
   TextFormat format{};                  ///< How the training data was parsed.
   std::map<std::string, Unit> units{};  ///< The units of numeric columns, by column name.
-  /// Whether cells are read as up to version 0.2: 12% is 12, and the category 007 is 7.
-  bool has_legacy_cells = false;
-  std::string weight{};  ///< The name of the sample weight column, or empty.
+  std::string weight{};                 ///< The name of the sample weight column, or empty.
   /// The numeric columns that had decimal points, although their file had decimal commas.
   std::set<std::string> point_columns{};
 

@@ -35,12 +35,7 @@ ordered_json in_json(const NumericInput& input) {
 }
 
 ordered_json in_json(const NgramInput& input) {
-  ordered_json json = {
-      {"type", "text"}, {"terms", input.terms}, {"idf", input.idf}, {"slots", input.slots}};
-  if (!input.is_legacy) {
-    json["tokenizer"] = 2;
-  }
-  return json;
+  return {{"type", "text"}, {"terms", input.terms}, {"idf", input.idf}, {"slots", input.slots}};
 }
 
 ordered_json in_json(const CategoricalInput& input) {
@@ -116,7 +111,6 @@ decltype(EncodedColumn::input) input_from(const nlohmann::json& json) {
     NgramInput input;
     json.at("terms").get_to(input.terms);
     json.at("idf").get_to(input.idf);
-    input.is_legacy = !json.contains("tokenizer");
     const nlohmann::json& slots = json.at("slots");
     input.slots = slots.is_number_unsigned() ? slots.get<std::uint32_t>() : 0;
     return input;
@@ -176,9 +170,6 @@ std::string Encoder::text() const {
   if (header_.format != TextFormat()) {
     all["text_format"] = in_json(header_.format);
   }
-  if (!header_.has_legacy_cells) {
-    all["typed_cells"] = true;
-  }
   if (!header_.point_columns.empty()) {
     all["point_columns"] = header_.point_columns;
   }
@@ -200,7 +191,6 @@ Encoder Encoder::from_text(std::string_view text) {
     all.at("named").get_to(header.has_header);
     header.format = text_format_from(all.value("text_format", nlohmann::json::object()));
     is_compact = all.value("compact", false);
-    header.has_legacy_cells = !all.value("typed_cells", false);
     for (const auto& [name, unit] : all.value("units", nlohmann::json::object_t())) {
       header.units[name] = {unit.at("symbol").get<std::string>(),
                             unit.at("decimal_comma").get<bool>() ? ',' : '.'};

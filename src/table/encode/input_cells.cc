@@ -14,23 +14,6 @@
 namespace gradmill::table {
 namespace {
 
-/// Reads 12% as 12, and forgets all spellings.
-void apply_legacy_parsing(Column& column) {
-  if (number_signs(column).contains("%")) {
-    column.reinterpret([&](Cell cell, std::size_t row) {
-      std::string text = cell.is_number() ? column.original_text(row) : "";
-      const std::size_t sign = text.find('%');
-      if (sign == std::string::npos) {
-        return cell;
-      }
-      const char decimal = parse_formatted_number(text, '.') == cell.number() ? '.' : ',';
-      text[sign] = '$';  // A sign that does not scale the number.
-      return parse_cell(text, decimal, column.texts);
-    });
-  }
-  column.spellings = {};
-}
-
 /// Parses the quantities. A number stays a string, and so is invalid, if it has another sign, or if
 /// the column and the training data disagree on its decimal separator.
 void read_in_unit(Column& column, const Unit& unit) {
@@ -64,18 +47,8 @@ bool has_ambiguous_separator(const std::string& field, const Unit& unit) {
 
 }  // namespace
 
-void interpret_names(Column& column, const Header& header) {
-  if (header.has_legacy_cells) {
-    apply_legacy_parsing(column);
-  } else {
-    column.restore_text();
-  }
-}
-
 void interpret_numbers(Column& column, const Header& header) {
-  if (header.has_legacy_cells) {
-    apply_legacy_parsing(column);
-  } else if (const auto unit = header.units.find(column.name); unit != header.units.end()) {
+  if (const auto unit = header.units.find(column.name); unit != header.units.end()) {
     read_in_unit(column, unit->second);
   }
 }
@@ -85,7 +58,7 @@ void interpret_feature(Column& column, const EncodedColumn& known, const Header&
   if (number != nullptr && number->date_format.empty()) {
     interpret_numbers(column, header);
   } else if (number == nullptr) {
-    interpret_names(column, header);
+    column.restore_text();
   } else {
     column.reinterpret([&](Cell cell, std::size_t row) {
       if (!cell.is_number()) {
@@ -113,9 +86,6 @@ Cell interpret_field(const std::string& field,
   column.name = known.name;
   column.cells.push_back(column.parse(0, field));
   apply_na_values(column, header.format);
-  if (const auto warning = ambiguous_percentage_warning(column, known, header)) {
-    throw invalid_input(*warning);
-  }
   interpret_feature(column, known, header);
   const Cell cell = column.cells[0];
   const auto unit = header.units.find(known.name);
@@ -141,22 +111,6 @@ std::optional<Diagnostic> apply_training_decimal(Column& column, const Header& h
                              decimal)};
 }
 
-std::optional<Diagnostic> ambiguous_percentage_warning(const Column& column,
-                                                       const EncodedColumn& known,
-                                                       const Header& header) {
-  const auto* const number = std::get_if<NumericInput>(&known.input);
-  // Only Encoder::plain() has no medians.
-  if (!header.has_legacy_cells || number == nullptr || number->median ||
-      !number_signs(column).contains("%")) {
-    return std::nullopt;
-  }
-  return Diagnostic{.code = "mixed_units",
-                    .column = column.name,
-                    .message = "column " + formats::in_quotes(column.name) +
-                               " has percentages, but to a model from 0.1 or 0.2, 12% is 12, not "
-                               "0.12; write plain numbers on the scale of the training data"};
-}
-
 bool convert_dates_to_iso(Column& column, const std::string& given) {
   const std::optional<std::string> format = match_date_format(column, given);
   if (!format) {
@@ -173,13 +127,6 @@ bool convert_dates_to_iso(Column& column, const std::string& given) {
   }
   column = std::move(converted);
   return true;
-}
-
-std::string legacy_spelling(std::string text) {
-  Column column;
-  column.cells.push_back(column.parse(0, text));
-  apply_legacy_parsing(column);
-  return column.cells[0].is_number() ? column.format_cell(column.cells[0]) : std::move(text);
 }
 
 }  // namespace gradmill::table

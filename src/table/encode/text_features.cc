@@ -14,7 +14,6 @@
 namespace gradmill::table {
 namespace {
 
-constexpr std::size_t kLegacyTextBytesMax = 8192;
 constexpr std::size_t kNgramBytesMax = 48;
 constexpr std::size_t kNgramSampleRows = 30'000;
 constexpr std::size_t kNgramSampleBytes = 64U << 20U;
@@ -27,9 +26,8 @@ bool is_word_term(std::string_view term) {
 
 /// Calls `use` for each occurrence of a term. The prefix '#' marks character n-grams.
 template <class Use>
-void for_each_ngram(std::string_view text, bool is_legacy, Use use) {
-  const std::vector<Word> words =
-      split_words(is_legacy ? text.substr(0, kLegacyTextBytesMax) : text, !is_legacy);
+void for_each_ngram(std::string_view text, Use use) {
+  const std::vector<Word> words = split_words(text);
   std::vector<std::size_t> boundaries;
   std::string term;
   for (std::size_t n = 0; n < words.size(); ++n) {
@@ -71,7 +69,7 @@ struct DocumentFrequencies {
   void add(std::string_view text) {
     lengths.push_back(0);
     words.push_back(0);
-    for_each_ngram(text, /*is_legacy=*/false, [&](const std::string& term) {
+    for_each_ngram(text, [&](const std::string& term) {
       Count& count = terms[term];
       if (std::exchange(count.last_text, lengths.size()) != lengths.size()) {
         ++count.texts;
@@ -144,7 +142,7 @@ NgramInput NgramInput::fitted(const Column& column,
 
 void NgramInput::encode(std::string_view text, std::span<float> pairs) const {
   std::vector<std::size_t> found;
-  for_each_ngram(text, is_legacy, [&](const std::string& term) {
+  for_each_ngram(text, [&](const std::string& term) {
     const auto at = std::lower_bound(terms.begin(), terms.end(), term);
     if (at != terms.end() && *at == term) {
       found.push_back(static_cast<std::size_t>(at - terms.begin()));
@@ -154,7 +152,7 @@ void NgramInput::encode(std::string_view text, std::span<float> pairs) const {
   found.erase(std::unique(found.begin(), found.end()), found.end());
   if (found.size() > slots) {
     std::ranges::stable_sort(found, std::greater(), [&](std::size_t index) {
-      return std::pair(!is_legacy && is_word_term(terms[index]), idf[index]);
+      return std::pair(is_word_term(terms[index]), idf[index]);
     });
     found.resize(slots);
     std::sort(found.begin(), found.end());

@@ -19,9 +19,6 @@ struct NgramInput {
   std::vector<std::string> terms{};  ///< Sorted bytewise. A term's id is its index plus 1.
   std::vector<float> idf{};          ///< The inverse document frequency of each term.
   std::uint32_t slots = 1;           ///< A text with more terms keeps words first, then rare terms.
-  /// Whether to encode as version 0.2 did: only the first 8 KiB, without emoji, with all scripts
-  /// alike, and with no preference for words.
-  bool is_legacy = false;
 
   /// Keeps the `terms_max` most frequent terms that occur in at least two of `rows`. A long
   /// column is sampled by content, so the order of the rows does not matter. If most texts are

@@ -53,8 +53,6 @@ struct ReadOptions {
   std::vector<std::string> ignored{};
   /// The names of the only columns whose values matter, if known. All others may be nested.
   std::optional<std::set<std::string>> needed{};
-  /// Whether to read a file with both decimal commas and decimal points as version 0.2 did.
-  bool has_legacy_decimals = false;
 
   /// Returns whether the values of the column with this name and zero-based position matter.
   [[nodiscard]] bool needs_column(const std::string& name, std::size_t position) const;

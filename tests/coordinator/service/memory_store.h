@@ -92,7 +92,6 @@ class MemoryStore final : public JobStore {
       const Deletions& /*pending*/) override {
     return {};
   }
-  void share_backbones() override {}
   [[nodiscard]] SpaceUsage space() override { return {}; }
   [[nodiscard]] std::uint64_t bytes() override;
 

@@ -43,7 +43,7 @@ TEST_P(StoreContract, ASharedBlobIsCollectedAfterItsLastReference) {
 /// Returns versions that differ only in one weight of their head.
 ModelAdded head_on_backbone(std::uint32_t version) {
   std::string bytes =
-      file_content(GRADMILL_SOURCE_DIR "/tests/data/version-0.2/images-head.safetensors");
+      file_content(GRADMILL_SOURCE_DIR "/tests/data/models-0.3/images-head.safetensors");
   bytes[split_blob(make_blob(bytes)).at(0).ref.bytes - sizeof(float)] = static_cast<char>(version);
   ModelAdded record = registered("heads", version);
   record.file = make_blob(bytes);
@@ -88,19 +88,6 @@ TEST_P(StoreContract, ACorruptBackboneIsReportedAndRepairedByTheNextVersion) {
       HasSubstr("heads@1"));
   commit({head_on_backbone(2)});
   EXPECT_TRUE(leader_->has(first.file));
-}
-
-TEST_P(StoreContract, AModelThatWasStoredWholeIsSplitOnRequest) {
-  ModelAdded old = head_on_backbone(1);
-  const Blob file = old.file;
-  std::ignore = leader_->files->put_chunk(file);  // A whole object, as version 0.2 wrote it.
-  old.file.bytes = nullptr;
-  commit({old});
-  EXPECT_EQ(jobs().space().at("backbones"), 0);
-  jobs().share_backbones();
-  EXPECT_GT(jobs().space().at("backbones"), 0);
-  EXPECT_EQ(jobs().bytes(), file.ref.bytes);
-  EXPECT_TRUE(leader_->has(file));
 }
 
 TEST_P(StoreContract, PinnedBlobsAreNotCollected) {

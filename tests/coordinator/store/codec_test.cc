@@ -30,28 +30,6 @@ TEST(StoreCodec, BackbonesAreOptional) {
   EXPECT_EQ(deserialize<ModelVersion>(serialize(version)), version);
 }
 
-TEST(StoreCodec, UpgradesTheModelVersionsOfRelease02) {
-  const auto version = deserialize<ModelVersion>(
-      R"({"units":[87,8,2],"activation":"tanh","precision":"float","members":5,)"
-      R"("spec_row_width":9})");
-  EXPECT_EQ(version.row_width, 9U);
-  EXPECT_EQ(version.outputs, 2U);
-  EXPECT_EQ(version.members,
-            (std::vector<ml::MemberGroup>{
-                {"mlp", {"87-8-2", {{"activation", "tanh"}, {"precision", "float"}}}, 5, 1}}));
-  EXPECT_EQ(deserialize<ModelVersion>(serialize(version)), version);
-  EXPECT_EQ(deserialize<ModelVersion>(R"({"units":[16,2],"spec_row_width":0})").row_width, 16U);
-  EXPECT_TRUE(deserialize<ModelVersion>(R"({"units":[],"members":0})").members.empty());
-}
-
-TEST(StoreCodec, RenamesTheMacroF1OfRelease02) {
-  const std::string rest = R"("labels":["a","b"],"lineage":{"metric":"f1","metrics":{"f1":0.7}}})";
-  const ModelLineage old = deserialize<ModelVersion>(R"({"units":[3,2],)" + rest).lineage;
-  EXPECT_EQ(old.metric, "f1_macro");
-  EXPECT_EQ(old.metrics, (Metrics{{"f1_macro", 0.7}}));
-  EXPECT_EQ(deserialize<ModelVersion>('{' + rest).lineage.metric, "f1");
-}
-
 TEST(StoreCodec, RealNumbersAreExact) {
   RoundReport report;
   for (const double seconds : {1.0 / 3, 5e-324, HUGE_VAL, -HUGE_VAL}) {

@@ -200,19 +200,5 @@ TEST_P(StoreContract, FileUploadsRaceWithDeletionAndGarbageCollection) {
   EXPECT_THAT(sandbox_.object_keys(), IsEmpty());
 }
 
-TEST_P(StoreContract, FileTablesAreAddedToSchema1) {
-  const Sandbox old(GetParam());
-  write_file(old.location.state_directory + "/gradmill.db", "");
-  const auto sql = old.connect();
-  migrate(*sql, 1);
-  schema::kAccounts.put(*sql, {"", 0, "users"});
-  add_references(*sql, "upload/1", {make_blob("table").ref});
-  add_references(*sql, "model/m", {make_blob("model").ref});
-  const Leader migrated(old);
-  EXPECT_EQ(migrated.store->accounts()->load(), "users");
-  EXPECT_EQ(sql->query_row("SELECT name FROM blob_refs")[0].string(), "model/m");
-  EXPECT_EQ(migrated.download(migrated.upload("a", "content")), "content");
-}
-
 }  // namespace
 }  // namespace gradmill::coordinator::storage

@@ -22,6 +22,12 @@ TEST_P(StoreContract, RefusesANewerSchema) {
   EXPECT_THAT(refusal_without_changes(sandbox_), HasSubstr("has schema version 99"));
 }
 
+TEST_P(StoreContract, RefusesTheSchemaOfVersion02AndSaysHowToConvertIt) {
+  leader_.reset();
+  sandbox_.connect()->query("UPDATE gradmill SET schema_version = 3");
+  EXPECT_THAT(refusal_without_changes(sandbox_), HasSubstr("a coordinator of gradmill 0.3"));
+}
+
 TEST_P(StoreContract, RefusesAnotherKernel) {
   leader_.reset();
   schema::kSettings.put(*sandbox_.connect(), {"kernel", 0, "eigen"});

@@ -1,5 +1,5 @@
 gradmill_test(formats_test unit
-  SOURCES model_file_test.cc model_members_test.cc model_upgrade_test.cc natural_order_test.cc
+  SOURCES model_file_test.cc model_members_test.cc other_formats_test.cc natural_order_test.cc
     node_list_test.cc npy_array_test.cc npz_file_test.cc
     shard_blob_test.cc
     text_test.cc zip_archive_test.cc

@@ -40,18 +40,19 @@ inline constexpr std::array kDocumentTables = {
 
 }  // namespace schema
 
-/// The number of migrations.
 inline constexpr std::int64_t kSchemaVersion = 5;
+/// That of release 0.3, the oldest that can be migrated.
+inline constexpr std::int64_t kOldestSchemaVersion = 4;
 
-/// Throws Error(kInvalidInput) if `version` is newer than kSchemaVersion.
+/// Throws Error(kInvalidInput) unless `version` is from kOldestSchemaVersion to kSchemaVersion.
 void check_schema_version(const DatabaseName& name, std::int64_t version);
 
 /// Returns the schema version, or 0 for an empty database. Throws Error(kInvalidInput) if the
-/// database belongs to another application or to a newer gradmill.
+/// database belongs to another application or to an unsupported version.
 [[nodiscard]] std::int64_t read_schema_version(SqlConnection& sql);
 
-/// Applies the pending migrations up to `target` in one transaction. Several processes may call it
-/// at once.
-void migrate(SqlConnection& sql, std::int64_t target = kSchemaVersion);
+/// Creates the tables or applies the pending migrations, in one transaction. Several processes may
+/// call it at once.
+void migrate(SqlConnection& sql);
 
 }  // namespace gradmill::coordinator::storage

@@ -134,8 +134,8 @@ DetectedDecimal detect_decimal_separator(std::span<const Fields> rows,
     // In a comma-delimited file, "1,2" may be a list, so a single decimal point outweighs it.
     is_comma = delimiter == ',' ? points == 0 : commas > points;
     // Codes such as 3.10 must not outvote a column of decimal commas, which leave them unchanged.
-    is_comma = is_comma || (!options.has_legacy_decimals && delimiter == ';' &&
-                            votes[Vote::kAmbiguousPoint] == 0 && 4 * commas > points);
+    is_comma =
+        is_comma || (delimiter == ';' && votes[Vote::kAmbiguousPoint] == 0 && 4 * commas > points);
   } else if (in_number == ',') {
     is_comma = prefers_comma || delimiter == ';';
   } else {

@@ -81,7 +81,7 @@ class TextReader {
     }
     filter.add_notes(file_.table.notes);
     tile_.flush();
-    if (file_.decimal == ',' && !options_.has_legacy_decimals) {
+    if (file_.decimal == ',') {
       const bool is_doubtful = dialect_.delimiter == ',' && width_ > 1 &&
                                std::ranges::count(options_.explicit_options, "decimal") == 0;
       settle_points(file_.table, file_.name, is_doubtful);
