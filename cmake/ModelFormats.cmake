@@ -1,4 +1,4 @@
-# Dependencies of the .npz and ONNX model formats. libzip is found with pkg-config because Debian's
+# Dependencies of zip archives and of ONNX export. libzip is found with pkg-config because Debian's
 # CMake package also requires the libzip tools. libonnx is available only as a shared library, so
 # programs link just the generated protobuf messages (onnx_proto); only tests link the model checker
 # (onnx).

@@ -485,7 +485,7 @@ struct ModelColumns {
   7: optional string positive_class  // Set if a request may give a `threshold` without a label.
 }
 
-enum FileFormat { UNKNOWN = 0, SAFETENSORS = 1, NPZ = 2, ONNX = 3 }
+enum FileFormat { UNKNOWN = 0, SAFETENSORS = 1, ONNX = 3 }
 
 struct ModelFileRequest {
   1: string model,      // A model reference: NAME, NAME@VERSION or NAME@ALIAS.

@@ -63,13 +63,13 @@ struct IntervalResult {
 /// processes, one per thread, which need the Python package gradmill[pretrained].
 class Model {
  public:
-  /// Loads a .safetensors or .npz file.
+  /// Loads a .safetensors file.
   [[nodiscard]] static Model load(const std::string& path);
   /// Imports a network from a short name such as resnet18, hf:OWNER/NAME[@REVISION], a directory
   /// or an .onnx file. Downloads are cached, so only the first call contacts the hub.
   [[nodiscard]] static Model import_pretrained(const std::string& source,
                                                const std::stop_token& stop = {});
-  /// Saves the model atomically. The extension selects .npz, .onnx or, by default, safetensors.
+  /// Saves the model atomically. The extension selects .onnx or, by default, safetensors.
   void save(const std::string& path) const;
 
   /// Loads the contents of a safetensors file.

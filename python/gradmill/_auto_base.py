@@ -238,7 +238,7 @@ class AutoEstimator(BaseEstimator, ABC):
         Parameters
         ----------
         path : str or path-like
-            The file to create or replace. The extension selects the format: `.npz`, `.onnx`
+            The file to create or replace. The extension selects the format: `.onnx`
             (for export only) or, by default, safetensors.
         """
         self._fitted_model().save(os.fspath(path))

@@ -18,7 +18,7 @@ def load(path: str | os.PathLike[str]) -> LoadedModel:
     Parameters
     ----------
     path : str or path-like
-        A safetensors or `.npz` model file.
+        A safetensors model file.
 
     Returns
     -------

@@ -85,8 +85,8 @@ def test_labels_survive_training_and_saving(classes, tmp_path):
 
 def test_sample_weights_are_not_an_input_of_the_model(tmp_path):
     wide = np.column_stack([np.zeros(len(X)), X])  # The constant column is ignored.
-    classifier().fit(wide, y, sample_weight=y != 2).save(tmp_path / "model.npz")
-    model = gradmill.load(tmp_path / "model.npz")
+    classifier().fit(wide, y, sample_weight=y != 2).save(tmp_path / "model.safetensors")
+    model = gradmill.load(tmp_path / "model.safetensors")
     assert model.n_features_in_ == 5
     assert set(model.predict(wide)) == {0, 1}
 

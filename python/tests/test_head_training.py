@@ -155,7 +155,7 @@ def test_text_joins_the_other_features(place):
         ("tickets.csv --init-from language", 2, "use --backbone"),
         ("colours/red --backbone vision", 2, "a folder per class"),
         ("colours --backbone vision --init-from vision", 2, "--init-from: conflicts"),
-        ("colours --backbone vision --output head.npz", 2, "as .safetensors or .onnx"),
+        ("colours --backbone vision --output head.npz", 2, "no longer stored as .npz"),
         ("tickets.csv --backbone language --output head.onnx", 2, "only be saved as .safetensors"),
         ("colours --backbone absent", 6, "there is no backbone"),
     ],

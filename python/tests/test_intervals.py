@@ -69,8 +69,10 @@ def test_a_feature_widens_the_intervals_in_every_interface(cluster, options):
     name, test = options[0].strip("-"), deliveries(3000, seed=2)
     deliveries(5000).to_csv(cluster.directory / "deliveries.csv", index=False)
     test.to_csv(cluster.directory / "new.csv", index=False)
-    cluster.client("train", "deliveries.csv", *options, "--output", "local.npz", at="")
-    expected = gradmill.load(cluster.directory / "local.npz").predict_interval(test.iloc[:, :2])
+    cluster.client("train", "deliveries.csv", *options, "--output", "local.safetensors", at="")
+    expected = gradmill.load(cluster.directory / "local.safetensors").predict_interval(
+        test.iloc[:, :2]
+    )
     is_covered = test.hours.between(*expected)
     assert is_covered.mean() == pytest.approx(0.9, abs=0.03)
     assert is_covered.groupby(test.route).mean().min() > 0.8
@@ -133,8 +135,8 @@ def test_half_width_is_the_residual_of_conformal_rank(cluster):
 def test_every_copy_of_a_model_gives_the_same_intervals(cluster, name, options):
     expected = train_locally(cluster, options).predict_interval(sales(50, seed=2)[["area"]])
     cluster.client("train", "sales.csv", *options, "--model", name, "--output", "sent.safetensors")
-    cluster.client("job", "output", "latest", "--output", "fetched.npz")
-    for model in ("local.safetensors", "sent.safetensors", "fetched.npz", f"{name}@1"):
+    cluster.client("job", "output", "latest", "--output", "fetched.safetensors")
+    for model in ("local.safetensors", "sent.safetensors", "fetched.safetensors", f"{name}@1"):
         rows = cluster.client("predict", model, "held.csv", "--interval", "0.9")["predictions"]
         np.testing.assert_allclose(pd.DataFrame(rows)[["lower", "upper"]].T, expected, rtol=1e-6)
 
@@ -168,7 +170,9 @@ def test_a_classifier_is_refused(cluster, label):
     table = sales(100)
     table = table.assign(rich=table.revenue > 50, large=table.area > 5)
     table.to_csv(cluster.directory / "classes.csv", index=False)
-    cluster.client("train", "classes.csv", "--label", label, *ENSEMBLE, "--output", "c.npz", at="")
-    done = cluster.run("gradmill", "predict", "c.npz", "classes.csv", "--interval", "0.9")
+    cluster.client(
+        "train", "classes.csv", "--label", label, *ENSEMBLE, "--output", "c.safetensors", at=""
+    )
+    done = cluster.run("gradmill", "predict", "c.safetensors", "classes.csv", "--interval", "0.9")
     assert (done.returncode, done.stdout, done.stderr.count("\n")) == (2, "", 1)
     assert "regression" in done.stderr

@@ -100,16 +100,19 @@ def test_all_formats_predict_alike(workspace, label):
     expected = workspace.outputs("m.safetensors", "new.csv")
     assert expected.min() >= 0
 
-    workspace.command("model export m.safetensors --output m.npz")
-    assert (workspace.outputs("m.npz", "new.csv") == expected).all()
-    assert workspace.json("model show m.npz")["parameters_sha256"] == job["parameters_sha256"]
-    workspace.command("model export m.npz --output m.onnx")
+    assert workspace.json("model show m")["parameters_sha256"] == job["parameters_sha256"]
+    workspace.command("model export m.safetensors --output m.onnx")
     actual = onnx_outputs(workspace.directory / "m.onnx", rows)
     assert_allclose(actual, expected, rtol=1e-4, atol=1e-5)
 
-    warm = "train train.csv --init-from m.npz --epochs 1 --learning-rate 1e-9 --output warm.npz"
-    workspace.command(warm)
-    assert np.abs(workspace.outputs("warm.npz", "new.csv") - expected).mean() < 0.1 * expected.std()
+
+def test_npz_models_are_refused_with_the_alternative(workspace):
+    workspace.write("t.csv", sales(60), "kind")
+    np.savez(workspace.directory / "old.npz", weights=[1])
+    for line in "train t.csv --output m.npz", "predict old.npz t.csv", "model show old.npz":
+        assert "use .safetensors" in workspace.command(line, code=2).stderr, line
+    with pytest.raises(ValueError, match=r"use \.safetensors"):
+        gradmill.load(workspace.directory / "old.npz")
 
 
 def test_every_interface_refuses_a_damaged_file(workspace):
@@ -140,33 +143,13 @@ def test_every_interface_refuses_a_damaged_file(workspace):
         pickle.loads(pickled.replace(b"green", b"greed"))
 
 
-def test_a_warm_start_with_target_statistics_learns_a_new_class(workspace):
-    workspace.write("two.csv", sales(), "kind")
-    workspace.write("three.csv", [row | {"kind": row["grade"]} for row in sales()], "kind")
-    workspace.command("train two.csv --preset fast --output two.npz")
-    job = workspace.json("train three.csv --init-from two.npz --output three.npz")
-    assert job["metrics"]["f1_by_class"]["top"] > 0.25
-    for name, columns in (("two.npz", 2), ("three.npz", 4)):
-        with np.load(workspace.directory / name) as model:
-            assert model["members.0.statistics"].shape[1] == columns
-
-
-@pytest.mark.parametrize("options", ["", "--rounds 2"])
-def test_a_warm_start_with_a_log_link_refuses_negative_targets(workspace, options):
-    workspace.write("prices.csv", sales(), "price")
-    workspace.write("net.csv", [row | {"price": row["price"] - 1} for row in sales()], "price")
-    workspace.command("train prices.csv --members 2 --epochs 1 --hidden 8 --output m.npz")
-    line = f"train net.csv --init-from m.npz {options}"
-    assert "cannot predict negative targets" in workspace.command(line, code=2).stderr
-
-
 def test_onnx_export_refuses_text(workspace):
     note = "the {colour} one from {shop} has size {size}"
     rows = [row | {"note": note.format(**row)} for row in sales(200)]
     workspace.write("notes.csv", rows, "kind")
     train = "train notes.csv --members 2 --epochs 1 --hidden 8 --output"
-    workspace.command(f"{train} m.npz")
-    for line in (f"{train} m.onnx", "model export m.npz --output m.onnx"):
+    workspace.command(f"{train} m.safetensors")
+    for line in (f"{train} m.onnx", "model export m.safetensors --output m.onnx"):
         assert "free text in column 'note'" in workspace.command(line, code=2).stderr
 
 
@@ -176,14 +159,14 @@ def test_a_leak_warning_stays_with_the_model(workspace):
     workspace.write("d.csv", [row | {"refund": row["kind"][0]} for row in sales()], "kind")
     train = "train d.csv --model m --members 2 --epochs 20 --hidden 16"
     job = workspace.json(train)
-    workspace.command("model export m@1 --output m.npz")
-    workspace.command("model import m.npz --model copy")
-    for model in ("m@1", "m.npz", "copy@1"):
+    workspace.command("model export m@1 --output m.safetensors")
+    workspace.command("model import m.safetensors --model copy")
+    for model in ("m@1", "m.safetensors", "copy@1"):
         shown = workspace.json(f"model show {model}")
         assert not shown.get("aliases")
         assert shown["parameters_sha256"] == job["parameters_sha256"]
         assert "--ignore refund" in workspace.command(f"model show {model}").stdout
-    assert (workspace.outputs("m@1", "d.csv") == workspace.outputs("m.npz", "d.csv")).all()
+    assert (workspace.outputs("m@1", "d.csv") == workspace.outputs("m.safetensors", "d.csv")).all()
 
     workspace.command(f"{train} --ignore refund")
     assert workspace.json("model show m@2")["aliases"] == ["champion"]

@@ -4,7 +4,7 @@ gradmill_sources(gradmill_model_rows
 gradmill_sources(gradmill_model_files
   SOURCES model.cc signature.cc text_rows.cc explanation/importance.cc
           explanation/row_mixer.cc explanation/shapley.cc formats/backbone_file.cc formats/item_shard.cc
-          formats/model_file.cc formats/foreign_model.cc formats/npz_file.cc formats/stored_model.cc
+          formats/model_file.cc formats/foreign_model.cc formats/stored_model.cc
           pretrained/backbone_runner.cc pretrained/pretrained_model.cc pretrained/runtime.cc
           pretrained/torch_trainer.cc monitoring/training_profile.cc
   LINK ZLIB::ZLIB)

@@ -501,13 +501,13 @@ TEST_F(JobOutputTest, RequiresEndedJobCompletedRoundAndValidPath) {
   link_.details.status.state = wire::JobState::CANCELLED;
   link_.make_model = nullptr;
   EXPECT_EQ(failure(request_).first, ErrorCode::kNotFound);
-  request_.output = "/nonexistent/m.npz";
+  request_.output = "/nonexistent/m.safetensors";
   EXPECT_EQ(failure(request_).first, ErrorCode::kInvalidInput);
   request_.output = (directory_ / "m").string();
   EXPECT_EQ(failure(request_),
             std::pair(ErrorCode::kInvalidInput,
                       "--output: " + request_.output +
-                          ": a model file must end in .safetensors, .npz or .onnx"));
+                          ": a model file must end in .safetensors or .onnx"));
   EXPECT_EQ(link_.calls, std::vector<std::string>{"job j"}) << "only the job is looked up";
 }
 

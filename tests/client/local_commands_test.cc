@@ -188,7 +188,7 @@ TEST_F(LocalOutputTest, KeepsModelCreatedDuringTrainingAsPrevious) {
 }
 
 TEST_F(LocalCommandsTest, ModelFileSupportsShowExportAndThreshold) {
-  ASSERT_EQ(run({"train", path("trees.csv"), "--output", path("m.npz")}), 0);
+  ASSERT_EQ(run({"train", path("trees.csv"), "--output", path("m.safetensors")}), 0);
   EXPECT_EQ(run({"model", "show", path("m")}), 0);
   EXPECT_THAT(out_.str(), testing::ContainsRegex("size +number +17 +mean"));
   EXPECT_EQ(run({"model", "export", path("m"), "--output", path("m.onnx")}), 0);
@@ -254,8 +254,8 @@ TEST_F(LocalCommandsTest, PredictReportsHowAmbiguousFirstRowWasRead) {
 TEST_F(LocalCommandsTest, ModelsAndTablesDoNotOverwriteEachOther) {
   ASSERT_EQ(run({"train", path("trees.csv"), "--output", path("m")}), 0);
   std::filesystem::copy(path("m"), path("other"));
-  std::ofstream(path("data.npz")) << "arrays";
-  EXPECT_THAT(refusal({"model", "export", path("m"), "--output", path("data.npz")}),
+  std::ofstream(path("data.safetensors")) << "arrays";
+  EXPECT_THAT(refusal({"model", "export", path("m"), "--output", path("data.safetensors")}),
               HasSubstr("is not a gradmill model"));
   EXPECT_THAT(refusal({"predict", path("m"), path("trees.csv"), "--output", path("other")}),
               HasSubstr("is a model"));
@@ -299,7 +299,7 @@ TEST_F(LocalCommandsTest, PredictionCsvEscapesControlCharactersAndFormulas) {
     table << "0.5,=HYPERLINK(A1)\n10.5,\u009b1m\u202e\u202c\n";
   }
   table.close();
-  ASSERT_EQ(run({"train", path("odd.csv"), "--output", path("m.npz")}), 0);
+  ASSERT_EQ(run({"train", path("odd.csv"), "--output", path("m.safetensors")}), 0);
   ASSERT_EQ(run({"predict", path("m"), path("odd.csv"), "--output", path("out.csv")}), 0);
   std::ostringstream text;
   text << std::ifstream(path("out.csv")).rdbuf();
@@ -314,7 +314,7 @@ TEST_F(LocalCommandsTest, EscapesNewlinesInFileNames) {
     table << "0.5,low\n10.5,high\n";
   }
   table.close();
-  ASSERT_EQ(run({"train", rows, "--output", path("m.npz")}), 0);
+  ASSERT_EQ(run({"train", rows, "--output", path("m.safetensors")}), 0);
   ASSERT_EQ(run({"predict", path("m"), rows, "--output", path("b\nforged.csv")}), 0);
   EXPECT_THAT(err_.str(), HasSubstr("b\\x0aforged.csv\n"));
   EXPECT_THAT(err_.str(), testing::Not(HasSubstr("\nforged")));

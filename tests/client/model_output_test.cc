@@ -96,13 +96,6 @@ TEST_F(ModelOutputTest, HoldsTheBestRoundOfAJobThatStopsEarly) {
 }
 
 TEST_F(ModelOutputTest, ExtensionSelectsFormat) {
-  const std::string npz = (directory_ / "m.npz").string();
-  write_model(npz);
-  write_model(path());
-  const formats::ModelFile model = exchange::read_model_file(npz);
-  EXPECT_EQ(formats::parameters_of(model), *weights_.bytes);
-  EXPECT_EQ(model.metadata, exchange::read_model_file(path()).metadata);
-  EXPECT_EQ(model.problem.standardization, specification_.rounds()->rule.standardization);
   specification_.rounds()->rule.standardization = {};
   const std::string onnx = (directory_ / "m.onnx").string();
   write_model(onnx);
@@ -113,7 +106,7 @@ TEST_F(ModelOutputTest, ValidatesOutputPath) {
   check_model_output("");
   check_model_output(path());
   EXPECT_THROW(check_model_output((directory_ / "m").string()), Error);
-  EXPECT_THROW(check_model_output("/nonexistent/m.npz"), Error);
+  EXPECT_THROW(check_model_output("/nonexistent/m.safetensors"), Error);
 }
 
 TEST_F(ModelOutputTest, SavedModelSupportsWarmStart) {

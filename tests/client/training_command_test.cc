@@ -177,7 +177,7 @@ TEST_F(TrainingCommandTest, ShellQuotesSuggestedCommand) {
 TEST_F(TrainingCommandTest, DoesNotOverwriteInputFiles) {
   request_.output = path("train_1.txt");
   EXPECT_THROW(static_cast<void>(run()), Error);
-  request_.output = path("model.npz");
+  request_.output = path("model.safetensors");
   std::filesystem::create_symlink(path("train_1.txt"), path("link.csv"));
   for (const std::string& timing : {path("link.csv"), request_.output}) {
     request_.timing = timing;
@@ -189,7 +189,7 @@ TEST_F(TrainingCommandTest, DoesNotOverwriteInputFiles) {
 // Hours of training must not be lost because one output file cannot be written.
 TEST_F(TrainingCommandTest, UnwritableOutputDoesNotAffectOtherOutputs) {
   request_.timing = path("gone/timing.csv");
-  request_.output = path("model.npz");
+  request_.output = path("model.safetensors");
   std::filesystem::create_directory(path("gone"));
   link_.before_end = [&] { std::filesystem::remove(path("gone")); };
   EXPECT_EQ(run(), program::kJobFailed);

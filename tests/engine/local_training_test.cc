@@ -17,7 +17,6 @@
 #include "base/number_text.h"
 #include "engine/plan/budget.h"
 #include "engine/test_tables.h"
-#include "model/formats/npz_file.h"
 #include "model/formats/shard_blob.h"
 #include "model/formats/small_model.h"
 #include "sweep.h"
@@ -87,7 +86,6 @@ TEST(LocalTraining, AnEnsembleRoundTripsThroughEachFormat) {
   const formats::ModelFile model = model_of(job_of({text_of(tree_rows(30))}));
   std::string bytes = file_bytes(model);
   EXPECT_EQ(file_bytes(formats::decode_model(bytes, "m")), bytes);
-  EXPECT_EQ(file_bytes(formats::decode_npz(formats::encode_npz(model), "m")), bytes);
   bytes = unchecked_file_bytes(model);
   bytes.replace(bytes.find("members.3.layers.1.bias"), 9, "members.4");
   EXPECT_THAT([&] { return formats::decode_model(bytes, "m"); },

@@ -14,7 +14,6 @@
 #include <wire/CoordinatorService.h>
 #include <wire/NodeService.h>
 
-#include "base/formats/zip_archive.h"
 #include "base/json_codec.h"
 #include "coordinator/store/codec.h"
 #include "coordinator/store/records.h"
@@ -25,7 +24,6 @@
 #include "ml/trees/tree_member.h"
 #include "model/formats/item_shard.h"
 #include "model/formats/model_file.h"
-#include "model/formats/npz_file.h"
 #include "model/formats/shard_blob.h"
 #include "model/formats/small_model.h"
 #include "protocol/portfolio_job.h"
@@ -406,21 +404,6 @@ void write_state_files() {
   seed("file", coordinator::FileVersion{"fuzz.csv", 1});
 }
 
-/// The arrays of `model` as npz_file_fuzz takes them.
-std::string npz_arrays(const formats::ModelFile& model) {
-  const std::string archive = formats::encode_npz(model);
-  const formats::ZipReader zip(archive, 8, "seed:");
-  std::string seed = "\1";
-  for (std::size_t i = 0; i < zip.entries().size(); ++i) {
-    const std::string bytes = zip.read(i);
-    seed += static_cast<char>(i);  // Both have the arrays of two layers in the same order.
-    seed += static_cast<char>(bytes.size() % 256);
-    seed += static_cast<char>(bytes.size() / 256);
-    seed += bytes;
-  }
-  return seed;
-}
-
 void write_formats() {
   write("shard_blob", "bytes", std::string(*shard().bytes));
   ml::Shard floats;
@@ -440,13 +423,10 @@ void write_formats() {
   model.metadata["rounds"] = "2";
   write("model_file", "float", formats::unchecked_file_bytes(model));
   write("model_file", "checksum", formats::file_bytes(model));
-  write("npz_file", "float", '\0' + formats::encode_npz(model));
   config.precision = ml::Precision::kDouble;
   config.standardization = {.mean = {0.5}, .deviation = {2}};
   model = formats::mlp_model(config, parameters + parameters);
   write("model_file", "standardized", formats::unchecked_file_bytes(model));
-  write("npz_file", "standardized", '\0' + formats::encode_npz(model));
-  write("npz_file", "arrays", npz_arrays(model));
   write("model_file", "members", formats::unchecked_file_bytes(formats::mixed_model()));
   const ml::TreeMember trees(
       {.inputs = {{{ml::InputEncoding::kStatistics, 1, 1}}, 3, 2}, .depth = 1},

@@ -85,7 +85,8 @@ TEST(BadInput, ClientOptionsAndArguments) {
   expect_refused("client", with({"--init-from", "m.pt"}), "m.pt: cannot be read");
   expect_refused("client", with({"--init-from", "m.onnx"}), "m.onnx: ONNX is export-only");
   expect_refused("client", with({"--timing", "/nonexistent/t"}), "/nonexistent/t");
-  expect_refused("client", with({"--init-from", "/nonexistent/m.npz"}), "/nonexistent/m.npz");
+  expect_refused(
+      "client", with({"--init-from", "/nonexistent/m.safetensors"}), "/nonexistent/m.safetensors");
 }
 
 TEST(BadInput, ClientRecipes) {

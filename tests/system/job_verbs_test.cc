@@ -103,10 +103,6 @@ TEST(JobVerbs, OutputWritesTheModelThatTrainingWrote) {
   EXPECT_EQ(std::filesystem::file_size(asked), std::filesystem::file_size(trained));
   EXPECT_EQ(hash_of(cluster.train(with(short_job(), {"--init-from", asked}))),
             hash_of(cluster.train(with(short_job(), {"--init-from", trained}))));
-  const std::string npz = directory.path("asked.npz");
-  EXPECT_EQ(cluster.ask({"job", "output", "one", "--output", npz}).at("output"), npz);
-  EXPECT_EQ(hash_of(cluster.train(with(short_job(), {"--init-from", npz}))),
-            hash_of(cluster.train(with(short_job(), {"--init-from", trained}))));
 }
 
 TEST(JobVerbs, DeleteAndGcLeaveNothingOfAJobBehind) {
@@ -157,18 +153,18 @@ TEST(JobVerbs, GcFollowsTheRetentionPolicy) {
 TEST(JobVerbs, UnknownJobExitsWithCode6) {
   const Cluster cluster;
   const std::string nobody = "127.0.0.1:1";
-  for (const std::vector<std::string>& words :
-       std::vector<std::vector<std::string>>{{"job", "show", "nobody"},
-                                             {"job", "logs", "nobody"},
-                                             {"job", "follow", "nobody"},
-                                             {"job", "cancel", "nobody"},
-                                             {"job", "pause", "nobody"},
-                                             {"job", "resume", "nobody"},
-                                             {"job", "delete", "nobody"},
-                                             {"job", "show", "latest"},
-                                             {"job", "output", "nobody", "--output", "m.npz"},
-                                             {"node", "stats", nobody},
-                                             {"node", "leave", nobody}}) {
+  for (const std::vector<std::string>& words : std::vector<std::vector<std::string>>{
+           {"job", "show", "nobody"},
+           {"job", "logs", "nobody"},
+           {"job", "follow", "nobody"},
+           {"job", "cancel", "nobody"},
+           {"job", "pause", "nobody"},
+           {"job", "resume", "nobody"},
+           {"job", "delete", "nobody"},
+           {"job", "show", "latest"},
+           {"job", "output", "nobody", "--output", "m.safetensors"},
+           {"node", "stats", nobody},
+           {"node", "leave", nobody}}) {
     const Ended answer = cluster.client(words);
     EXPECT_EQ(answer.code, 6) << words[0] << ' ' << words[1] << ": " << answer.err;
     EXPECT_EQ(std::count(answer.err.begin(), answer.err.end(), '\n'), 1) << answer.err;

@@ -141,7 +141,7 @@ TEST_F(Tables, ArePredictedAlikeByTheFileByNodesAndByAJob) {
                                  "--hidden",
                                  "8",
                                  "--output",
-                                 directory_.path("m.npz")});
+                                 directory_.path("m.safetensors")});
   EXPECT_EQ(job.at("members").size(), 8U);
   EXPECT_EQ(job.at("rounds"), json::array());
   const std::string rows = people("new.csv", 40);
@@ -297,7 +297,7 @@ TEST_F(Tables, BareNameMeansItsFileAndThenTheChampion) {
     EXPECT_THAT(client({"evaluate", name, table, "--resamples", "0"}), HasSubstr("using " + used));
     EXPECT_THAT(client({"explain", name, table}), HasSubstr("using " + used));
     EXPECT_THAT(client({"model", "show", name}), HasSubstr(used));
-    EXPECT_THAT(client({"model", "export", name, "--output", "copy.npz"}),
+    EXPECT_THAT(client({"model", "export", name, "--output", "copy.safetensors"}),
                 HasSubstr(used + ": written"));
     EXPECT_THAT(client({"train", table, "--init-from", name, "--rounds", "1", "--epochs", "1"}),
                 HasSubstr("continuing from " + used));

@@ -8,11 +8,11 @@
 #include <gtest/gtest.h>
 
 #include "base/formats/npy_array.h"
-#include "base/formats/zip_archive.h"
 #include "model/formats/error_of.h"
 #include "table/peak_memory.h"
 #include "table/profile/schema.h"
 #include "table/table_file.h"
+#include "table/zip_writer.h"
 
 namespace gradmill::table {
 namespace {
@@ -65,7 +65,7 @@ TEST(LargeTable, NpyFileIsStreamed) {
 TEST(LargeTable, NpzArchiveIsStreamed) {
   const std::size_t rows = kManyRows / 10;
   const TableFile file(formats::write_zip(
-      {{"a.npy", formats::npy_header("<f8", {rows, 5}), std::string(40 * rows, 0)}}));
+      {{"a.npy", formats::npy_header("<f8", {rows, 5}) + std::string(40 * rows, 0)}}));
   const double peak =
       peak_memory_of([&] { EXPECT_EQ(read_table(std::vector{file.path()}).rows(), rows); });
   if (uses_glibc_allocator()) {

@@ -19,11 +19,11 @@
 
 #include "base/diagnostic_texts.h"
 #include "base/formats/npy_array.h"
-#include "base/formats/zip_archive.h"
 #include "base/number_text.h"
 #include "model/formats/error_of.h"
 #include "table/plain_number.h"
 #include "table/table_file.h"
+#include "table/zip_writer.h"
 
 namespace gradmill::table {
 namespace {
@@ -502,9 +502,8 @@ TEST(ReadTable, GivesTheSameCellsForAnyDialectAndFileSplit) {
 
 TEST(ReadTable, TruncatedFileOfAnyFormatGivesATableOrAnInputError) {
   const std::string npy = formats::npy_header("<i2", {3, 2}) + "123456789012";
-  std::vector<std::string> files = {npy,
-                                    formats::write_zip({{"X.npy", npy, ""}}),
-                                    std::string("\0\0\x08\2\0\0\0\2\0\0\0\2wxyz", 16)};
+  std::vector<std::string> files = {
+      npy, formats::write_zip({{"X.npy", npy}}), std::string("\0\0\x08\2\0\0\0\2\0\0\0\2wxyz", 16)};
   std::mt19937 random(1);
   while (files.size() < 15) {
     Rows rows = random_rows(random);

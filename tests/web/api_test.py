@@ -261,7 +261,7 @@ class AsTheCommandLine(Case):
             self.assertEqual(self.ok("POST predictions", {"model": "fruit", "rows": form}), theirs)
         many = self.ok("POST predictions", {"model": "fruit", "rows": form * 100})  # In several calls to the node.
         self.assertTrue(many["predictions"] == theirs["predictions"] * 100)
-        for kind in ("safetensors", "npz", "onnx"):
+        for kind in ("safetensors", "onnx"):
             self.client("model", "export", "fruit", "--output", "model." + kind)
             self.assertTrue(self.ok(f"GET models/fruit/file?format={kind}") == (self.folder / f"model.{kind}").read_bytes())
         for noun in ("job", "model"):

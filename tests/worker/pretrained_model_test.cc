@@ -165,10 +165,8 @@ TEST(PretrainedFile, RoundTripsOnlyAsSafetensors) {
     EXPECT_EQ(copy.metadata, file.metadata);
     EXPECT_EQ(formats::parameters_of(copy), formats::parameters_of(file));
     EXPECT_EQ(copy.backbone->tensors, file.backbone->tensors);
-    for (const char* const path : {"copy.npz", "copy.onnx"}) {
-      EXPECT_THAT([&] { exchange::write_model_file(path, file); },
-                  ThrowsMessage<Error>(HasSubstr("only as .safetensors")));
-    }
+    EXPECT_THAT([&] { exchange::write_model_file("copy.onnx", file); },
+                ThrowsMessage<Error>(HasSubstr("only as .safetensors")));
   }
 }
 

@@ -291,7 +291,7 @@ describe("the web UI", () => {
     await card("Try it").getByLabel("note").fill("the pain was severe");
     await card("Try it").getByLabel("billed").selectOption("bed");
     await see("sent: ward");
-    assert.deepEqual(await card("Usage").getByRole("link").allTextContents(), ["safetensors", "npz"]);
+    assert.deepEqual(await card("Usage").getByRole("link").allTextContents(), ["safetensors"]);
   });
 
   it("trains a multi-label classifier", async () => {

@@ -153,7 +153,7 @@ std::string npy_header(const std::string& dtype, const std::vector<std::uint64_t
   return header + dict;
 }
 
-NpyArray parse_npy(std::string bytes, const std::string& what, NpyOrder order) {
+NpyArray parse_npy(std::string bytes, const std::string& what) {
   const std::string_view text = bytes;
   const std::size_t prefix = kMagic.size() + 2;
   if (!text.starts_with(kMagic) || text.size() < prefix) {
@@ -175,9 +175,6 @@ NpyArray parse_npy(std::string bytes, const std::string& what, NpyOrder order) {
   auto dict = parse_dict(text.substr(prefix + length_bytes, dict_bytes));
   if (!dict) {
     throw invalid_input(what + " has a malformed or unsupported .npy header");
-  }
-  if (*dict->fortran_order && order == NpyOrder::kC) {
-    throw invalid_input(what + " is in Fortran order; convert it with numpy.ascontiguousarray");
   }
   return {.bytes = std::move(bytes),
           .header_bytes = header_bytes,

@@ -27,16 +27,11 @@ struct NpyArray {
 [[nodiscard]] std::string npy_header(const std::string& dtype,
                                      const std::vector<std::uint64_t>& shape);
 
-/// Selects whether parse_npy() accepts only C (row-major) order or Fortran order as well.
-enum class NpyOrder { kC, kAny };
-
 /// Parses the header of a .npy file of version 1.0 to 3.0.
 ///
 /// Throws Error(kInvalidInput), prefixed with `what`, if the header is malformed or longer than
-/// 10,000 bytes, the dtype is structured, or `order` does not permit the array's memory layout.
-[[nodiscard]] NpyArray parse_npy(std::string bytes,
-                                 const std::string& what,
-                                 NpyOrder order = NpyOrder::kC);
+/// 10,000 bytes, or the dtype is structured.
+[[nodiscard]] NpyArray parse_npy(std::string bytes, const std::string& what);
 
 /// Returns the data size in bytes implied by the array's shape. Throws Error(kInvalidInput),
 /// prefixed with `what`, if the size overflows 64 bits.

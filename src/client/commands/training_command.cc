@@ -133,14 +133,9 @@ class TrainCommand {
 
   /// Checks that --output can hold a model with an image or text network.
   void check_network_format(InputKind input) const {
-    const exchange::ModelFormat format = exchange::model_format_of(request_.output);
-    if (input == InputKind::kImage) {
-      require_input(format != exchange::ModelFormat::kNpz,
-                    "--output: an image classifier can only be saved as .safetensors or .onnx");
-    } else {
-      require_input(format == exchange::ModelFormat::kSafetensors,
-                    "--output: a model with a text backbone can only be saved as .safetensors");
-    }
+    require_input(input == InputKind::kImage || exchange::model_format_of(request_.output) ==
+                                                    exchange::ModelFormat::kSafetensors,
+                  "--output: a model with a text backbone can only be saved as .safetensors");
   }
 
   [[nodiscard]] engine::Resolvers resolvers() const {

@@ -36,7 +36,7 @@ std::optional<std::string> find_model_path(const std::string& name,
     return name + ".safetensors";
   }
   for (const std::string& path :
-       {exchange::is_gradmill_model(name) ? name : "", name + ".npz", is_local ? name : ""}) {
+       {exchange::is_gradmill_model(name) ? name : "", is_local ? name : ""}) {
     if (exists(path)) {
       return is_reference && !is_local && find_registered(link, name) ? std::nullopt
                                                                       : std::optional(path);

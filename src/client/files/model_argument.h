@@ -13,7 +13,7 @@ namespace gradmill::client {
 /// registry. A command that `is_local` has no registry, and gets Error(kNotFound) instead.
 ///
 /// NAME@VERSION and NAME@ALIAS always mean the registry. A bare NAME means NAME.safetensors if that
-/// exists, then the registered model, and last NAME.npz or a file without an extension.
+/// exists, then the registered model, and last a file without an extension.
 [[nodiscard]] std::optional<std::string> resolve_model_file(const std::string& name,
                                                             bool is_local,
                                                             CoordinatorClient& link);

@@ -14,8 +14,7 @@ namespace gradmill::client {
 
 /// Validates the --output path for a model before any work starts. An empty path is accepted.
 ///
-/// Throws Error(kInvalidInput) if the path is not writable, has no supported model extension, or is
-/// an existing .npz file that is not a gradmill model.
+/// Throws Error(kInvalidInput) if the path is not writable or has no supported model extension.
 void check_model_output(const std::string& path);
 
 /// Validates a model output path with any extension. Throws Error(kInvalidInput) if it is not

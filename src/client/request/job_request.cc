@@ -120,7 +120,7 @@ std::optional<Request> parse_output(const Words& words) {
         line.option("--output",
                     "FILE",
                     "",
-                    "output file: .safetensors, .npz or .onnx for a model; .csv, .parquet, .npy "
+                    "output file: .safetensors or .onnx for a model; .csv, .parquet, .npy "
                     "or text for predictions (default: stdout)");
         add_decision_options(line);
         add_top_option(line);

@@ -45,7 +45,7 @@ std::optional<Request> parse_export(const Words& words) {
   CommandLine line(program_name() + " model export",
                    "Export a model as safetensors, NumPy or ONNX.");
   line.positional(kModel, kModelOrFileHelp);
-  line.option("--output", "FILE", std::nullopt, "output file: .safetensors, .npz or .onnx");
+  line.option("--output", "FILE", std::nullopt, "output file: .safetensors or .onnx");
   const auto arguments = parse_local_or_common(line, words, request);
   if (!arguments) {
     return std::nullopt;
@@ -76,9 +76,9 @@ std::optional<Request> parse_import(const Words& words) {
   ImportModelRequest request;
   CommandLine line(program_name() + " model import",
                    "Import a model file or a pretrained model as a new version.");
-  line.positional("<file>",
-                  "a short name, hf:OWNER/NAME[@REVISION], a directory, or an .onnx, .safetensors "
-                  "or .npz file")
+  line.positional(
+          "<file>",
+          "a short name, hf:OWNER/NAME[@REVISION], a directory, or an .onnx or .safetensors file")
       .option("--model",
               "NAME",
               std::nullopt,

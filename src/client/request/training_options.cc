@@ -67,8 +67,7 @@ void add_training_options(program::CommandLine& line) {
   line.visibility(Visibility::kCommon)
       .option(
           "--validation", "FILE", std::nullopt, "validation set (default: held-out training rows)")
-      .option(
-          "--output", "FILE", std::nullopt, "write the trained model: .safetensors, .npz or .onnx")
+      .option("--output", "FILE", std::nullopt, "write the trained model: .safetensors or .onnx")
       .option("--model",
               "NAME",
               std::nullopt,

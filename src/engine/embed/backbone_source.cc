@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "base/mapped_file.h"
 #include "engine/read/data_set.h"
+#include "model/formats/model_file.h"
 #include "protocol/model_name.h"
 
 namespace gradmill::engine {

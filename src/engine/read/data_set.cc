@@ -9,7 +9,6 @@
 #include "base/mapped_file.h"
 #include "ml/config_names.h"
 #include "model/exchange/model_format.h"
-#include "model/formats/npz_file.h"
 #include "model/signature.h"
 #include "protocol/file_name.h"
 #include "table/read/formats/file_format.h"
@@ -44,7 +43,7 @@ void add_directory(const std::vector<std::string>& all, DataFiles& files) {
 
 void check_not_onnx(const std::string& name) {
   require_input(exchange::model_format_of(name) != exchange::ModelFormat::kOnnx,
-                name + ": ONNX is export-only; use a .safetensors or .npz file");
+                name + ": ONNX is export-only; use a .safetensors file");
 }
 
 }  // namespace
@@ -88,10 +87,7 @@ formats::ModelFile decode_initial_model(const SharedBytes& file, const TrainingO
   check_not_onnx(name);
   require_input(file != nullptr, name + ": is not among the job's files");
   const formats::ImportOptions defaults = {std::string(name_of(options.rule.activation))};
-  formats::ModelFile model = file->starts_with("PK\x03\x04")
-                                 ? formats::decode_npz(*file, name, defaults)
-                                 : formats::decode_model(file, name, defaults);
-  return model;
+  return formats::decode_model(file, name, defaults);
 }
 
 table::ReadOptions read_options_for(const TrainingOptions& options,

@@ -1,10 +1,8 @@
 #include "model/exchange/model_format.h"
 
 #include <algorithm>
-#include <array>
 #include <cstddef>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 #include <fmt/core.h>
@@ -13,36 +11,11 @@
 #include "base/error.h"
 #include "base/mapped_file.h"
 #include "model/exchange/onnx_file.h"
-#include "model/formats/npz_file.h"
 
 namespace gradmill::exchange {
 namespace {
 
 constexpr std::size_t kModelBytesMax = std::size_t{1} << 30U;
-
-constexpr std::array<std::pair<std::string_view, ModelFormat>, 3> kExtensions = {{
-    {".safetensors", ModelFormat::kSafetensors},
-    {".npz", ModelFormat::kNpz},
-    {".onnx", ModelFormat::kOnnx},
-}};
-
-/// A serialised model: the whole file, or only the header that precedes the parameters.
-struct Encoded {
-  std::string bytes;
-  bool whole = true;
-};
-
-Encoded encoded(const formats::ModelFile& model, ModelFormat format) {
-  switch (format) {
-    case ModelFormat::kNpz:
-      return {formats::encode_npz(model)};
-    case ModelFormat::kOnnx:
-      return {encode_onnx(model)};
-    case ModelFormat::kSafetensors:
-      break;
-  }
-  return {.bytes = formats::encode_model_header(model), .whole = false};
-}
 
 SharedBytes map_model_file(const std::string& path) {
   SharedBytes file = map_file(path);
@@ -56,33 +29,22 @@ SharedBytes map_model_file(const std::string& path) {
 formats::ModelFile decode_file(const std::string& path,
                                SharedBytes (*read)(const std::string&),
                                const formats::ImportOptions& options) {
-  const ModelFormat format = model_format_of(path);
-  if (format == ModelFormat::kOnnx) {
-    throw invalid_input(path + ": ONNX is export-only; use a .safetensors or .npz file");
-  }
-  const SharedBytes bytes = read(path);
-  return format == ModelFormat::kNpz ? formats::decode_npz(*bytes, path, options)
-                                     : formats::decode_model(bytes, path, options);
+  require_input(model_format_of(path) != ModelFormat::kOnnx,
+                path + ": ONNX is export-only; use a .safetensors file");
+  return formats::decode_model(read(path), path, options);
 }
 
 }  // namespace
 
 bool has_model_extension(const std::string& path) {
-  return std::any_of(kExtensions.begin(), kExtensions.end(), [&](const auto& entry) {
-    return path.ends_with(entry.first);
-  });
+  return path.ends_with(".safetensors") || path.ends_with(".onnx") || path.ends_with(".npz");
 }
 
 bool is_gradmill_model(const std::string& path) try {
   const SharedBytes file = map_model_file(path);
   const std::string_view bytes = *file;
-  switch (model_format_of(path)) {
-    case ModelFormat::kNpz:
-      return formats::is_gradmill_npz(bytes);
-    case ModelFormat::kOnnx:  // The second protobuf field is producer_name.
-      return bytes.find("\x12\x08gradmill") == 2;
-    case ModelFormat::kSafetensors:
-      break;
+  if (model_format_of(path) == ModelFormat::kOnnx) {
+    return bytes.find("\x12\x08gradmill") == 2;  // The second protobuf field is producer_name.
   }
   std::uint64_t length = 0;
   const std::size_t start = bytes.copy(reinterpret_cast<char*>(&length), sizeof length);
@@ -96,12 +58,15 @@ bool is_gradmill_model(const std::string& path) try {
 }
 
 ModelFormat model_format_of(const std::string& path) {
-  for (const auto& [extension, format] : kExtensions) {
-    if (path.ends_with(extension)) {
-      return format;
-    }
+  if (path.ends_with(".npz")) {
+    throw invalid_input(Diagnostic{
+        .code = "withdrawn_format",
+        .message = path +
+                   ": models are no longer stored as .npz; use .safetensors, which the "
+                   "safetensors package opens in NumPy. gradmill 0.3 converts existing files: "
+                   "gradmill model export OLD.npz --output NEW.safetensors"});
   }
-  return ModelFormat::kSafetensors;
+  return path.ends_with(".onnx") ? ModelFormat::kOnnx : ModelFormat::kSafetensors;
 }
 
 void check_exportable(const formats::ModelFile& model, const std::string& path) {
@@ -111,15 +76,15 @@ void check_exportable(const formats::ModelFile& model, const std::string& path) 
 }
 
 void write_model_file(const std::string& path, const formats::ModelFile& model) {
-  const ModelFormat format = model_format_of(path);
-  Encoded file;
+  const bool is_onnx = model_format_of(path) == ModelFormat::kOnnx;
+  std::string start;  // The whole ONNX file, or the header that precedes the tensors.
   try {
-    file = encoded(model, format);
+    start = is_onnx ? encode_onnx(model) : formats::encode_model_header(model);
   } catch (const Error& error) {
     throw with_context(path + " cannot be written", error);
   }
-  std::vector<std::string_view> parts = {file.bytes};
-  if (!file.whole) {
+  std::vector<std::string_view> parts = {start};
+  if (!is_onnx) {
     std::ranges::copy(formats::data_section(model), std::back_inserter(parts));
   }
   write_file_durably(path, parts);

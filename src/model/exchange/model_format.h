@@ -1,4 +1,4 @@
-// Reads and writes model files. The extension selects safetensors, npz or ONNX (export only).
+// Reads and writes model files. The extension selects safetensors or ONNX (export only).
 #pragma once
 
 #include <string>
@@ -7,15 +7,16 @@
 
 namespace gradmill::exchange {
 
-enum class ModelFormat { kSafetensors, kNpz, kOnnx };
+enum class ModelFormat { kSafetensors, kOnnx };
 
-/// Returns whether `path` ends in .safetensors, .npz or .onnx.
+/// Returns whether `path` ends in .safetensors, .onnx or the withdrawn .npz.
 [[nodiscard]] bool has_model_extension(const std::string& path);
 
 /// Returns whether the file is a model written by any version of gradmill; false if unreadable.
 [[nodiscard]] bool is_gradmill_model(const std::string& path);
 
-/// Returns the format implied by the extension of `path`, defaulting to safetensors.
+/// Returns the format implied by the extension of `path`, defaulting to safetensors. Throws
+/// Error(kInvalidInput) for .npz.
 [[nodiscard]] ModelFormat model_format_of(const std::string& path);
 
 /// Throws Error(kInvalidInput) if the format of `path` cannot hold this kind of model. Does not

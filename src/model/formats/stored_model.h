@@ -1,4 +1,4 @@
-// A model as named tensors and texts, which the safetensors and npz formats store alike.
+// A model as named tensors and texts, as a safetensors file stores it.
 //
 // The functions are safe for untrusted input. They throw Error(kInvalidInput) with a reason for
 // not_a_model().

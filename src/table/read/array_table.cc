@@ -47,7 +47,7 @@ formats::NpyArray parse_array(std::string bytes, const std::string& what) {
   if (formats::has_idx_magic(bytes)) {
     return formats::parse_idx(std::move(bytes), what);
   }
-  return formats::parse_npy(std::move(bytes), what, formats::NpyOrder::kAny);
+  return formats::parse_npy(std::move(bytes), what);
 }
 
 std::vector<Column> read_array(const ChunkSource& next, const std::string& what) {

@@ -37,7 +37,8 @@ class ModelFormatTest : public testing::Test {
 
 TEST_F(ModelFormatTest, IsSelectedByTheExtension) {
   EXPECT_EQ(model_format_of("m.safetensors"), ModelFormat::kSafetensors);
-  EXPECT_EQ(model_format_of("/a.onnx/m.npz"), ModelFormat::kNpz);
+  EXPECT_THAT(error_of([] { return model_format_of("/a.onnx/m.npz"); }),
+              StartsWith("/a.onnx/m.npz: models are no longer stored as .npz; use .safetensors"));
   EXPECT_EQ(model_format_of("m.npz.onnx"), ModelFormat::kOnnx);
   for (const std::string path : {"", "m", "npz", "m.npy", "m.npz/", "m.NPZ", "m.onnx.gz"}) {
     EXPECT_FALSE(has_model_extension(path)) << path;
@@ -45,21 +46,19 @@ TEST_F(ModelFormatTest, IsSelectedByTheExtension) {
   }
 }
 
-TEST_F(ModelFormatTest, RoundTripsEachReadableFormat) {
-  for (const char* const name : {"m.safetensors", "m.npz"}) {
-    write_model_file(path(name), double_model());
-    const ModelFile back = read_model_file(path(name));
-    EXPECT_EQ(first_network(back).spec().topology, first_network(double_model()).spec().topology);
-    EXPECT_EQ(back.metadata, double_model().metadata);
-    EXPECT_EQ(parameters_of(back), parameters_of(double_model()));
-  }
+TEST_F(ModelFormatTest, RoundTrips) {
+  write_model_file(path("m.safetensors"), double_model());
+  const ModelFile back = read_model_file(path("m.safetensors"));
+  EXPECT_EQ(first_network(back).spec().topology, first_network(double_model()).spec().topology);
+  EXPECT_EQ(back.metadata, double_model().metadata);
+  EXPECT_EQ(parameters_of(back), parameters_of(double_model()));
 }
 
 TEST_F(ModelFormatTest, OnnxIsExportOnly) {
   write_model_file(path("m.onnx"), float_model());
   EXPECT_FALSE(read_file(path("m.onnx"), 1 << 20).empty());
   EXPECT_EQ(error_of([&] { return read_model_file(path("m.onnx")); }),
-            path("m.onnx") + ": ONNX is export-only; use a .safetensors or .npz file");
+            path("m.onnx") + ": ONNX is export-only; use a .safetensors file");
 }
 
 TEST_F(ModelFormatTest, ErrorsNameTheFile) {
@@ -69,10 +68,10 @@ TEST_F(ModelFormatTest, ErrorsNameTheFile) {
       error_of([&] { return write_model_file(path("m.onnx"), model), 0; }),
       path("m.onnx") + " cannot be written: a mean of the model is too large for ONNX in float");
   EXPECT_FALSE(std::filesystem::exists(path("m.onnx")));
-  write_model_file(path("m.safetensors"), model);
-  std::filesystem::rename(path("m.safetensors"), path("m.npz"));
-  EXPECT_THAT(error_of([&] { return read_model_file(path("m.npz")); }),
-              StartsWith(path("m.npz") + ": is not a model: "));
+  write_model_file(path("m.onnx"), float_model());
+  std::filesystem::rename(path("m.onnx"), path("m.safetensors"));
+  EXPECT_THAT(error_of([&] { return read_model_file(path("m.safetensors")); }),
+              StartsWith(path("m.safetensors") + ": is not a model: "));
 }
 
 }  // namespace

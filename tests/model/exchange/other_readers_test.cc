@@ -1,4 +1,4 @@
-// Interoperability tests: OpenCV runs exported ONNX models, and NumPy opens npz files.
+// Interoperability tests: OpenCV runs exported ONNX models.
 #include <unistd.h>
 
 #include <algorithm>
@@ -167,27 +167,6 @@ TEST(OpenCv, PredictsTheSameClassesWithoutAnActivation) {
 
 TEST(OpenCv, PredictsTheSameClassesForADoublePrecisionModel) {
   expect_same_classes(rule_with(ml::Activation::kRelu, ml::Precision::kDouble, true), 10'000);
-}
-
-TEST(NumPy, ReadsAndWritesCompatibleNpzFiles) {
-  std::string name = (std::filesystem::temp_directory_path() / "gradmill-test-XXXXXX").string();
-  const std::filesystem::path directory = ::mkdtemp(name.data());
-  const auto path = [&](const char* file) { return (directory / file).string(); };
-  for (const ml::Precision precision : {ml::Precision::kFloat, ml::Precision::kDouble}) {
-    const ModelFile model = trained(rule_with(ml::Activation::kRelu, precision, true));
-    write_model_file(path("m.npz"), model);
-    write_model_file(path("m.safetensors"), model);
-    // The system interpreter is the one that Debian's NumPy package is installed for.
-    const std::string command = GRADMILL_SOURCE_DIR "/build/venv/bin/python -B " GRADMILL_SOURCE_DIR
-                                                    "/tests/model/exchange/read_npz.py " +
-                                path("m.npz") + ' ' + path("m.safetensors") + ' ' +
-                                path("plain.npz");
-    EXPECT_EQ(std::system(command.c_str()), 0);  // NOLINT(concurrency-mt-unsafe): one thread.
-    const ModelFile plain = read_model_file(path("plain.npz"), {"relu"});
-    EXPECT_EQ(first_network(plain).spec().topology, first_network(model).spec().topology);
-    EXPECT_EQ(parameters_of(plain), parameters_of(model));
-  }
-  std::filesystem::remove_all(directory);
 }
 
 }  // namespace

@@ -12,7 +12,6 @@
 
 #include "base/error.h"
 #include "model/formats/error_of.h"
-#include "model/formats/npz_file.h"
 #include "model/formats/small_model.h"
 
 namespace gradmill::formats {
@@ -195,20 +194,6 @@ TEST(ModelFile, RejectsEveryFlippedBit) {
     std::string changed = bytes;
     changed[bit / 8] = static_cast<char>(changed[bit / 8] ^ (1 << bit % 8));
     EXPECT_THROW(static_cast<void>(decode_file(changed)), Error) << bit;
-  }
-}
-
-TEST(ModelFile, NoFlippedBitChangesTheModelInAnArchive) {
-  const std::string expected = file_bytes(standardized_model());
-  const std::string bytes = encode_npz(standardized_model());
-  for (std::size_t at = 0; at < bytes.size(); ++at) {
-    std::string changed = bytes;
-    changed[at] ^= 1;
-    try {
-      EXPECT_EQ(file_bytes(decode_npz(changed, "m")), expected) << at;
-    } catch (const Error& error) {
-      EXPECT_EQ(error.code(), ErrorCode::kInvalidInput);
-    }
   }
 }
 

@@ -8,7 +8,6 @@
 #include "ml/predictor.h"
 #include "ml/stump_member.h"
 #include "model/formats/error_of.h"
-#include "model/formats/npz_file.h"
 #include "model/formats/small_model.h"
 
 namespace gradmill::formats {
@@ -22,15 +21,13 @@ ModelFile with_stump(ModelFile model) {
   return model;
 }
 
-TEST(ModelMembers, RoundTripThroughBothFormats) {
+TEST(ModelMembers, RoundTrip) {
   const ModelFile model = with_stump(mixed_model());
-  for (const ModelFile& copy :
-       {decode_model(encode_model_file(model), "m"), decode_npz(encode_npz(model), "m")}) {
-    EXPECT_EQ(copy.problem, model.problem);
-    EXPECT_EQ(first_network(copy).spec(), first_network(model).spec());
-    EXPECT_EQ(copy.metadata, model.metadata);
-    EXPECT_EQ(file_bytes(copy), file_bytes(model));
-  }
+  const ModelFile copy = decode_model(encode_model_file(model), "m");
+  EXPECT_EQ(copy.problem, model.problem);
+  EXPECT_EQ(first_network(copy).spec(), first_network(model).spec());
+  EXPECT_EQ(copy.metadata, model.metadata);
+  EXPECT_EQ(file_bytes(copy), file_bytes(model));
 }
 
 TEST(ModelMembers, PredictTheWeightedMeanOfTheirBoundedOutputs) {

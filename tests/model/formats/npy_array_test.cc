@@ -121,11 +121,6 @@ TEST(NpyArray, RejectsMalformedHeaderDict) {
   EXPECT_EQ(array_error(array_of(deep + ")}\n")), "a has a malformed or unsupported .npy header");
 }
 
-TEST(NpyArray, RejectsFortranOrder) {
-  EXPECT_EQ(array_error(array_of("{'descr': '<f4', 'fortran_order': True, 'shape': (3, 2), }\n")),
-            "a is in Fortran order; convert it with numpy.ascontiguousarray");
-}
-
 TEST(NpyArray, ChecksDataSizeAgainstShape) {
   const auto check = [](const std::vector<std::uint64_t>& shape, const std::string& data) {
     check_elements(parse_npy(npy_header("<f4", shape) + data, "a"), 4, "a");

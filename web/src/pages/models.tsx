@@ -119,7 +119,7 @@ function Usage({ version }: { version: string }) {
   const hasText = data?.columns.some(({ type }) => type === "text");
   const takesImage = data?.backbone?.input === "image";
   const hasOnnx = data?.backbone ? takesImage && data.labels.length > 0 : !hasText;
-  const formats = ["safetensors", ...(hasOnnx ? ["onnx"] : []), ...(data?.backbone ? [] : ["npz"])];
+  const formats = ["safetensors", ...(hasOnnx ? ["onnx"] : [])];
   const url = `${location.origin}/api/v1/predictions${takesImage ? `?model=${encodeURIComponent(version)}` : ""}`;
   const curlBody = takesImage
     ? "-H 'Content-Type: image/jpeg' --data-binary @photo.jpg"

@@ -3,7 +3,6 @@
 #include "coordinator/api/routes/routes.h"
 #include "engine/evaluate/promotion.h"
 #include "model/exchange/onnx_file.h"
-#include "model/formats/npz_file.h"
 #include "wire/diagnostic_convert.h"
 #include "wire/prediction_convert.h"
 #include "wire/promotion_convert.h"
@@ -43,10 +42,8 @@ http::Response model_file(Call& call, const wire::ModelFileRequest& request) {
     call.exchange.reserve_memory(4 * version->file.bytes);
   }
   const SharedBytes file = call.backend.coordinator.results().get_blob(version->file).bytes;
-  if (format != Format::SAFETENSORS) {
-    const formats::ModelFile model = formats::decode_model(file, request.model);
-    response.body =
-        format == Format::ONNX ? exchange::encode_onnx(model) : formats::encode_npz(model);
+  if (format == Format::ONNX) {
+    response.body = exchange::encode_onnx(formats::decode_model(file, request.model));
   } else if (version->backbone) {
     response.source = stream_of(file);
   } else {
