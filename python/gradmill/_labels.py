@@ -60,7 +60,7 @@ def match_classes(
 ) -> tuple[NDArray[Any], NDArray[np.intp]]:
     """Return the sorted classes, and the position among them of each of a model's `labels`."""
     classes = np.unique(parse_labels(labels) if targets is None else targets)
-    if len(classes) < len(labels):  # `n_classes` or `init_from` has added some.
+    if len(classes) < len(labels):  # `n_classes` has added some.
         classes = np.unique(parse_labels(labels))
     key = float if are_exact_doubles(classes) else str
     positions = {key(label): n for n, label in enumerate(classes.tolist())}

@@ -263,14 +263,6 @@ def test_onnx_and_python_apply_the_stored_markers(cluster):
     np.testing.assert_allclose(model.predict(pa.table(table.columns).drop_columns("y")), expected)
 
 
-def test_a_warm_start_keeps_the_types_of_its_model(cluster):
-    sizes = ["8 GB", "16 GB", "32 GB"]
-    train_on(cluster, {"x": sizes, "y": ["a", "b", "c"]}, "--as x=category")
-    TypedTable({"x": sizes * 24, "y": ["b", "c", "a"] * 24}).write(cluster.directory / "t.csv")
-    cluster.text("train t.csv --init-from m.safetensors --epochs 200 --output m.safetensors")
-    assert predict(cluster, sizes) == (["b", "c", "a"], [])
-
-
 def test_a_few_widely_spaced_integers_can_be_a_quantity(cluster):
     hours = [10, 20, 25, 30, 35, 40, 45, 50, 60] * 8
     pay = [n * 9.5 + row % 7 for row, n in enumerate(hours)]

@@ -143,13 +143,12 @@ def test_promotions_agree_with_labelled_predictions(cluster, interface):
     assert "m@2 was trained on the rows" in promote(cluster, interface, "m@1", "train.csv")
 
 
-def test_promotion_reports_a_warm_start_and_another_target(cluster):
+def test_promotion_reports_another_target(cluster):
     train = "job submit train --data train.csv --model w --preset fast"
-    for options in "--epochs 1", "--init-from w@1", "--label area":
+    for options in "--epochs 1", "--label area":
         cluster.cli(f"{train} {options}")
     promote(cluster, "cli", "w@1")
-    assert "w@2 may have been trained on the validation rows" in promote(cluster, "cli", "w@2")
-    assert "predicts column 'area' instead of 'price'" in promote(cluster, "cli", "w@3")
+    assert "predicts column 'area' instead of 'price'" in promote(cluster, "cli", "w@2")
     assert "predict different targets" in promote(cluster, "cli", "w@1", "v1.csv")
 
 

@@ -214,31 +214,10 @@ def test_naming_the_rmse_keeps_the_poisson_loss(tmp_path):
 
 
 @pytest.mark.filterwarnings("ignore::UserWarning")
-def test_a_loss_that_differs_from_the_metric_is_reported(tmp_path):
+def test_a_loss_that_differs_from_the_metric_is_reported():
     X, y = prices(noise=0.15)
     model = AutoRegressor(metric="mape", **SMALL).fit(X, -y)
     assert "loss_differs_from_metric" in codes(model.warnings_)
-    model.save(path := tmp_path / "m.safetensors")
-    for metric in "mae", "rmse":
-        again = AutoRegressor(metric=metric, init_from=path, **SMALL).fit(X, -y)
-        assert ("loss_differs_from_metric" in codes(again.warnings_)) == (metric == "rmse")
-
-
-@pytest.mark.filterwarnings("ignore::UserWarning")
-@pytest.mark.parametrize("learners", ["mlp", "trees"])
-def test_a_warm_start_inherits_the_metric_and_the_positive_class(learners, tmp_path):
-    first = AutoClassifier(
-        preset="fast",
-        metric="balanced_accuracy",
-        positive_class="well",
-        learners=learners,
-        n_jobs=1,
-    )
-    first.fit(*patients()).save(path := tmp_path / "m.safetensors")
-    model = AutoClassifier(preset="fast", init_from=path, n_jobs=1).fit(*patients(seed=1))
-    assert model.positive_class_ == "well"
-    assert model.threshold_ > 0.8
-    assert ("trained_anew" in codes(model.warnings_)) == (learners == "trees")
 
 
 def test_class_offsets_follow_the_priors_and_survive_a_threshold(place):

@@ -1,4 +1,4 @@
-"""Trained table models in each file format, as warm starts, and in the registry."""
+"""Trained table models in each file format and in the registry."""
 
 import csv
 import json
@@ -132,7 +132,6 @@ def test_every_interface_refuses_a_damaged_file(workspace):
         "model show t",
         "model export t --output t.onnx",
         "model import t.safetensors --model copy",
-        "train t.csv --init-from t",
         "predict resnet18 images",
         "train images --backbone resnet18",
     ):

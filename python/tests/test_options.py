@@ -39,7 +39,6 @@ CASES = {
     "hidden": ([3, 2], ENSEMBLE),
     "activation": ("tanh", ENSEMBLE),
     "backbone": ("sentiment", ENSEMBLE),
-    "init_from": ("earlier", ENSEMBLE),
     "targets": (2, REGRESSION | {"label": None}),
     "steps_per_round": (3, ROUNDS | {"epochs": None}),
     "standardize": (True, MANUAL),
@@ -151,7 +150,6 @@ def interfaces():
         started.json("model import text.safetensors --model sentiment")
         started.frame.to_csv(started.directory / "table.csv", index=False)
         started.store("table.csv")
-        started.cli(ENSEMBLE | {"model": "earlier"})
         yield started
 
 
@@ -249,15 +247,14 @@ def test_timing_options_give_the_same_plan(interfaces, base, timing):
     assert plan_of(interfaces.python, base | timing) == expected
 
 
-def test_rest_starts_from_a_stored_model_but_not_from_a_path(interfaces):
-    interfaces.text("model export earlier --output start.safetensors")
-    interfaces.store("start.safetensors")
-    stored = interfaces.rest(ENSEMBLE | {"init_from": "store:start.safetensors"})
-    local = interfaces.cli(ENSEMBLE | {"init_from": "start.safetensors"})
-    assert stored["parameters_sha256"] == local["parameters_sha256"]
-    path = str(interfaces.directory / "start.safetensors")
-    by_path = ENSEMBLE | {"data_id": "store:table.csv", "init_from": path}
-    assert "job_id" not in interfaces.http("/api/v1/jobs", by_path)
+@pytest.mark.parametrize(("name", "alternative"), [("init_from", "warm_start")])
+def test_a_withdrawn_option_names_its_alternative(interfaces, name, alternative):
+    flags = flags_of(ROUNDS | {name: 1})
+    assert alternative in interfaces.text(["train", "table.csv", *flags], 2).stderr
+    response = interfaces.http("/api/v1/jobs", {"data_id": "store:table.csv", name: 1})
+    assert alternative in response["detail"]
+    with pytest.raises(TypeError, match=f"{name}.*{alternative}"):
+        gradmill.AutoClassifier(**{name: 1})
 
 
 def test_rest_ignores_a_nested_parquet_column(interfaces):

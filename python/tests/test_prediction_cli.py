@@ -159,13 +159,3 @@ def test_retraining_replaces_the_model_and_keeps_the_previous(orders):
     refused = train(history())
     assert refused.returncode == 2 and "not a gradmill model" in refused.stderr
     assert previous.read_text() == "mine"
-
-
-def test_warm_start_names_a_new_column(orders):
-    header, *rows = history()
-    orders.write("wide.csv", [["floor", *header], *([n % 5, *row] for n, row in enumerate(rows))])
-    table = orders.client(*shlex.split("train wide.csv --init-from cost --epochs 1"), at="")[
-        "table"
-    ]
-    assert ("column_not_in_model", "floor") in [(w["code"], w["column"]) for w in table["warnings"]]
-    assert not table["columns"][0]["used"]

@@ -108,13 +108,6 @@ def test_a_learner_is_never_ignored(machine, options, message):
     assert message in done.stderr
 
 
-def test_a_warm_start_says_that_it_drops_the_trees(machine):
-    machine.client(*write_table(machine, "score"), "--learners", "mlp,trees", "--members", 2, at="")
-    again = machine.run("gradmill", "train", "t.csv", "--init-from", "m.safetensors")
-    assert again.returncode == 0
-    assert "only networks can be continued" in again.stderr
-
-
 @pytest.mark.parametrize("targets", ["active", "tier", "spend", "score,spend"])
 def test_onnx_runtime_gives_the_same_predictions(machine, targets):
     options = ["--learners", "trees", "--preset", "accurate", "--members", 2]

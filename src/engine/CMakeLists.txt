@@ -8,7 +8,7 @@ gradmill_sources(gradmill_engine_training
           plan/row_split.cc plan/sample_weights.cc plan/split_suggestions.cc
           plan/split_warnings.cc plan/training_job.cc plan/training_labels.cc plan/validation_set.cc
           plan/table_columns.cc plan/table_plan.cc plan/table_shards.cc
-          plan/warm_start.cc plan/learners.cc plan/tree_candidates.cc
+          plan/learners.cc plan/tree_candidates.cc
           pipeline/preparer.cc pipeline/stored_prediction.cc pipeline/submission.cc
           read/blob_files.cc read/data_set.cc read/idx_images.cc
           read/image_files.cc read/image_set.cc read/item_set.cc read/manifest.cc)

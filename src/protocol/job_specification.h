@@ -65,7 +65,7 @@ struct SourcePlan {
 /// What the plans of a single network and of an ensemble have in common.
 struct TrainingPlan {
   std::vector<BlobRef> validation{};  ///< Shards. If empty, an ensemble is cross-validated.
-  /// Replaces the seeded initialisation. An ensemble has equally many bytes for each fold.
+  /// Replaces the seeded initialisation. In an ensemble, only fine-tuning takes them.
   std::optional<BlobRef> initial_weights{};
   std::string metric{};  ///< For model selection (ml/metrics/metric.h); by default the error.
   TableOrigin table{};

@@ -70,9 +70,6 @@ void check_plan(const EnsemblePlan& plan, const std::vector<BlobRef>& shards) {
   require_input(
       parameters * portfolio.members() <= ml::kParametersMax,
       fmt::format("the candidates have more than {} parameters in total", ml::kParametersMax));
-  require_input(!plan.initial_weights ||
-                    (portfolio.search == 0 && portfolio.listed() == 1 && !portfolio.may_grow),
-                "a search cannot start from an existing model");
   if (!plan.validation.empty()) {
     check_number_of(plan.validation, "validation");
   }

@@ -113,6 +113,9 @@ void gather_option_fields(const wire::StructDescription& request, ordered_json& 
     return;
   }
   fields = with_current_names(fields);
+  for (const auto& field : fields.items()) {
+    engine::check_not_withdrawn(field.key());
+  }
   if (fields.contains("options")) {
     throw invalid_input("'options' is unknown; give each option as a field of the request");
   }

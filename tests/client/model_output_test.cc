@@ -11,7 +11,6 @@
 
 #include "base/durable_file.h"
 #include "base/error.h"
-#include "engine/plan/warm_start.h"
 #include "engine/read/data_set.h"
 #include "job/assembly.h"
 #include "model/exchange/model_format.h"
@@ -107,21 +106,6 @@ TEST_F(ModelOutputTest, ValidatesOutputPath) {
   check_model_output(path());
   EXPECT_THROW(check_model_output((directory_ / "m").string()), Error);
   EXPECT_THROW(check_model_output("/nonexistent/m.safetensors"), Error);
-}
-
-TEST_F(ModelOutputTest, SavedModelSupportsWarmStart) {
-  write_model(path());
-  ml::TrainingConfig rule = specification_.rounds()->rule;
-  engine::TrainingOptions options;
-  options.init_from = path();
-  const SharedBytes file = engine::local_initial_model(path());
-  const engine::WarmStart start(file, options);
-  EXPECT_EQ(start.weights(rule).ref, weights_.ref);
-  EXPECT_EQ(start.standardization(), rule.standardization);
-  rule.precision = ml::Precision::kDouble;
-  EXPECT_EQ(start.weights(rule).ref.bytes, 35 * sizeof(double));
-  options.hidden = {4};
-  EXPECT_THROW(engine::WarmStart(file, options), Error);
 }
 
 }  // namespace

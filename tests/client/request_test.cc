@@ -57,7 +57,7 @@ void expect_preset(const TrainRequest& request, const Preset& preset) {
   EXPECT_EQ(request.server.optimizer, preset.server.optimizer);
   EXPECT_EQ(request.server.learning_rate, preset.server.learning_rate);
   EXPECT_EQ(request.server.momentum, preset.server.momentum);
-  EXPECT_EQ(request.standardize != engine::Standardize::kNo, preset.standardize);
+  EXPECT_EQ(request.standardize, preset.standardize);
 }
 
 TEST(Request, PositionalFormDefaultsToFullBatchGradientDescent) {
@@ -67,7 +67,7 @@ TEST(Request, PositionalFormDefaultsToFullBatchGradientDescent) {
   EXPECT_EQ(request.rounds, 3U);
   EXPECT_EQ(request.hidden, std::vector<std::uint32_t>{24});
   EXPECT_EQ(request.early_stop, 0U);
-  EXPECT_EQ(request.standardize, engine::Standardize::kNo);
+  EXPECT_FALSE(request.standardize);
   EXPECT_TRUE(request.wait);
   const ml::TrainingConfig& rule = request.rule;
   EXPECT_EQ(rule.activation, ml::Activation::kRelu);
@@ -120,7 +120,7 @@ TEST(Request, ParsesEveryOption) {
   EXPECT_EQ(request.server.optimizer, ml::ServerOptimizer::kMomentum);
   EXPECT_EQ(request.server.learning_rate, 0.7);
   EXPECT_EQ(request.server.momentum, 0.6);
-  EXPECT_EQ(request.standardize, engine::Standardize::kRequested);
+  EXPECT_TRUE(request.standardize);
   EXPECT_EQ(request.early_stop, 5U);
   EXPECT_EQ(request.rule.seed, 7U);
   EXPECT_EQ(request.job, "j");
@@ -215,8 +215,6 @@ TEST(Request, APresetSuppliesAllHyperparameters) {
     expect_preset(read(submit_args({"--preset", name, "--rounds", std::to_string(preset.rounds)})),
                   preset);
   }
-  EXPECT_EQ(read(fast()).standardize, engine::Standardize::kByPreset);
-  EXPECT_EQ(read(fast({"--standardize"})).standardize, engine::Standardize::kRequested);
 }
 
 TEST(Request, ExplicitOptionsOverrideThePreset) {

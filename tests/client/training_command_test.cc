@@ -220,51 +220,11 @@ TEST_F(TrainingCommandTest, ValidatesSpecificationBeforeSubmitting) {
 }
 
 TEST_F(TrainingCommandTest, StandardizationUsesOnlyTrainingShards) {
-  for (const engine::Standardize standardize :
-       {engine::Standardize::kByPreset, engine::Standardize::kRequested}) {
-    request_.standardize = standardize;
-    EXPECT_EQ(run(), 0);
-    const ml::Standardization& found = link_.specification.rounds()->rule.standardization;
-    EXPECT_EQ(found.mean, (std::vector<double>{2, 7}));
-    EXPECT_EQ(found.deviation, (std::vector<double>{std::sqrt(8.0 / 3), 1}));
-  }
-}
-
-TEST_F(TrainingCommandTest, WarmStartReusesStandardization) {
-  request_.standardize = engine::Standardize::kRequested;
-  request_.output = path("with.safetensors");
+  request_.standardize = true;
   EXPECT_EQ(run(), 0);
-  const ml::Standardization used = link_.specification.rounds()->rule.standardization;
-  EXPECT_EQ(model("with.safetensors").problem.standardization, used);
-  request_.output = path("without.safetensors");
-  request_.standardize = engine::Standardize::kNo;
-  EXPECT_EQ(run(), 0);
-  EXPECT_TRUE(model("without.safetensors").problem.standardization.empty());
-  request_.output.clear();
-
-  // Change the data, so that recomputed statistics would differ from the model's.
-  write("train_2.txt", "400,7,1\n");
-  request_.init_from = path("with.safetensors");
-  for (const engine::Standardize standardize : {engine::Standardize::kNo,
-                                                engine::Standardize::kByPreset,
-                                                engine::Standardize::kRequested}) {
-    request_.standardize = standardize;
-    EXPECT_EQ(run(), 0);
-    EXPECT_EQ(link_.specification.rounds()->rule.standardization, used);
-    EXPECT_EQ(link_.specification.training().initial_weights, weights_.ref);
-  }
-  request_.init_from = path("without.safetensors");
-  for (const engine::Standardize standardize :
-       {engine::Standardize::kNo, engine::Standardize::kByPreset}) {
-    request_.standardize = standardize;
-    EXPECT_EQ(run(), 0);
-    EXPECT_TRUE(link_.specification.rounds()->rule.standardization.empty());
-  }
-  link_.submits = 0;
-  request_.standardize = engine::Standardize::kRequested;
-  EXPECT_EQ(refusal(),
-            "--standardize: " + path("without.safetensors") +
-                " was trained without standardization; omit it or --init-from");
+  const ml::Standardization& found = link_.specification.rounds()->rule.standardization;
+  EXPECT_EQ(found.mean, (std::vector<double>{2, 7}));
+  EXPECT_EQ(found.deviation, (std::vector<double>{std::sqrt(8.0 / 3), 1}));
 }
 
 TEST_F(TrainingCommandTest, EarlyStoppingSavesBestRound) {

@@ -146,26 +146,6 @@ TEST(LocalTraining, WeightsImproveRecallOfARareClass) {
   }
 }
 
-TEST(LocalTraining, WarmStartAddsNewClasses) {
-  std::vector<std::string> rows = tree_rows(120);
-  const std::string all = text_of(rows);
-  std::erase_if(rows, [](const std::string& row) { return row.ends_with("ash"); });
-  const formats::ModelFile before = model_of(job_of({text_of(rows)}));
-  const table::TableFile file(file_bytes(before));
-  TrainingOptions options = small_recipe();
-  options.given = {"epochs", "eta"};
-  options.init_from = file.path();
-  const formats::ModelFile after = model_of(job_of({all}, options));
-  EXPECT_THAT(formats::labels_of(after), testing::ElementsAre("elm", "fir", "ash"));
-  EXPECT_EQ(after.metadata_value("encoder"), before.metadata_value("encoder"));
-  EXPECT_EQ(formats::first_network(after).spec().topology.units[1], 16U);
-  EXPECT_EQ(after.members.size(), 4U);
-  EXPECT_LT(metrics_on(after, all).at("error"), 0.05);
-
-  options.rule.learning_rate = 1e-12;  // Leaves the initial weights effectively unchanged.
-  EXPECT_EQ(metrics_on(model_of(job_of({all}, options)), text_of(rows)).at("error"), 0);
-}
-
 TEST(LocalTraining, StoppingKeepsTheCompletedMembers) {
   const TrainingJob job = job_of({text_of(tree_rows(60))});
   std::stop_source stop;

@@ -71,7 +71,6 @@ TEST(OptionTable, AnOptionWithoutEffectIsAnError) {
       {"sample_weight", "size", {{"optimizer", "gd"}}},
       {"server_momentum", "0.5", {{"rounds", "2"}, {"server_optimizer", "average"}}},
       {"targets", "2"},
-      {"smooth_start", "1", {{"init_from", "model"}}},
       {"label_smoothing", "0.1", {{"label", "size"}}},
       {"class_weight", "balanced", {{"label", "size"}}},
       {"dropout_anneal", "0.5", {{"dropout", "0"}}},

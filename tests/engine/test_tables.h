@@ -55,7 +55,7 @@ inline TrainingOptions small_rounds() {
   options.rule.epochs = 10;
   options.rule.batch_size = 16;
   options.rounds = 6;
-  options.standardize = Standardize::kRequested;
+  options.standardize = true;
   return options;
 }
 

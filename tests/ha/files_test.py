@@ -153,11 +153,10 @@ class Commands(FileCase):
 
         for name in ("train_1", "validate_1"):
             self.file("put", f"data/{name}.txt", "rows.txt")
-        job = client("train", "store:rows.txt@1", *options, "--validation", "store:rows.txt",
-                     "--init-from", "store:m.safetensors")
+        job = client("train", "store:rows.txt@1", *options, "--validation", "store:rows.txt")
         self.assertEqual(job["model"], "rows.safetensors")
         self.assertRegex(self.cluster.run("gradmill", "model", "show", "rows@1").stdout,
-                         r"input: +store:rows.txt@1\ninput: +store:rows.txt@2\ninput: +store:m.safetensors@1\n")
+                         r"input: +store:rows.txt@1\ninput: +store:rows.txt@2\n")
         self.assertEqual(client("describe", "store:rows.txt"), client("describe", "data/validate_1.txt"))
 
         for name, command in (("job.safetensors", "job output latest"), ("m.onnx", "model export store:m.safetensors"),

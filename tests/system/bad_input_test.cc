@@ -82,11 +82,8 @@ TEST(BadInput, ClientOptionsAndArguments) {
   expect_refused("client", with({"--output", "/nonexistent/m"}), "/nonexistent/m");
   expect_refused(
       "client", with({"--output", "m.pt"}), "--output: m.pt: a model file must end in .saf");
-  expect_refused("client", with({"--init-from", "m.pt"}), "m.pt: cannot be read");
-  expect_refused("client", with({"--init-from", "m.onnx"}), "m.onnx: ONNX is export-only");
+  expect_refused("client", with({"--init-from", "m"}), "--init-from: was withdrawn; train a new");
   expect_refused("client", with({"--timing", "/nonexistent/t"}), "/nonexistent/t");
-  expect_refused(
-      "client", with({"--init-from", "/nonexistent/m.safetensors"}), "/nonexistent/m.safetensors");
 }
 
 TEST(BadInput, ClientRecipes) {

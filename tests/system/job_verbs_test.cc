@@ -101,8 +101,6 @@ TEST(JobVerbs, OutputWritesTheModelThatTrainingWrote) {
   const json output = cluster.ask({"job", "output", "latest", "--output", asked});
   EXPECT_EQ(output.at("round"), 2);
   EXPECT_EQ(std::filesystem::file_size(asked), std::filesystem::file_size(trained));
-  EXPECT_EQ(hash_of(cluster.train(with(short_job(), {"--init-from", asked}))),
-            hash_of(cluster.train(with(short_job(), {"--init-from", trained}))));
 }
 
 TEST(JobVerbs, DeleteAndGcLeaveNothingOfAJobBehind) {

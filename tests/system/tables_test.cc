@@ -299,8 +299,6 @@ TEST_F(Tables, BareNameMeansItsFileAndThenTheChampion) {
     EXPECT_THAT(client({"model", "show", name}), HasSubstr(used));
     EXPECT_THAT(client({"model", "export", name, "--output", "copy.safetensors"}),
                 HasSubstr(used + ": written"));
-    EXPECT_THAT(client({"train", table, "--init-from", name, "--rounds", "1", "--epochs", "1"}),
-                HasSubstr("continuing from " + used));
   };
   static_cast<void>(error_of(table, rounds()));
   std::filesystem::copy(directory_.path("m.safetensors"),

@@ -181,13 +181,6 @@ TEST(Results, ModelTimingAndStartFromAModel) {
   }
   EXPECT_EQ(rounds, 2U);
   EXPECT_EQ(tasks, 22U);
-
-  // Averaging is stateless, so two rounds from a two-round model equal four rounds.
-  std::vector<std::string> on = short_job();
-  on.insert(on.end(), {"--init-from", directory.path("m.safetensors")});
-  std::vector<std::string> four = short_job();
-  four[1] = "4";
-  EXPECT_EQ(hash_of(cluster.train(on)), hash_of(cluster.train(four)));
 }
 
 TEST(Jobs, AreQueuedAndCancelled) {

@@ -61,7 +61,6 @@ class Parsing(unittest.TestCase):
                                              "--encoding", "shift_jis", "--na-values", "-999"))
         self.assertEqual(self.predict(odd), expected)
         self.assertEqual(self.predict(plain, "--delimiter", ",", "--encoding", "utf-8"), expected)
-        self.train(odd, "--init-from", MODEL)
 
     def test_header_overrides_detection(self):
         rows = table("", lambda n: f"{n % 7},{n % 2}")

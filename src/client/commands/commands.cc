@@ -290,9 +290,7 @@ std::vector<std::string*> input_paths(Request& request) {
   };
   return std::visit(
       Overload{[&](TrainRequest& train) {
-                 return reads_data_here(train)
-                            ? all(train.tables, {&train.validation, &train.init_from})
-                            : Paths{&train.init_from};
+                 return reads_data_here(train) ? all(train.tables, {&train.validation}) : Paths();
                },
                [&](PredictRequest& predict) { return all(predict.tables, {&predict.model}); },
                [&](EmbedRequest& embed) { return all(embed.paths, {&embed.model}); },

@@ -47,7 +47,6 @@ void check_outputs(const TrainRequest& request, const engine::DataFiles& data) {
       check_not_input_file("--timing", request.timing, file);
     }
   }
-  check_distinct_file("--timing", request.timing, request.init_from, "the --init-from model");
   check_distinct_file("--timing", request.timing, request.output, "also the --output file");
   if (exchange::has_model_extension(request.timing) ||
       exchange::is_gradmill_model(request.timing)) {
@@ -150,15 +149,6 @@ class TrainCommand {
       check_network_format(backbone.info.input);
       return backbone;
     };
-    if (request_.is_local) {
-      all.initial_model = [this](const std::string& name) {
-        const std::string path = resolve_model_file(name, /*is_local=*/true, link_).value();
-        if (path != name) {
-          console_.print_line("continuing from " + path);
-        }
-        return engine::local_initial_model(path);
-      };
-    }
     all.threads = threads();
     all.check_files = [this](const engine::DataFiles& files) { check_outputs(request_, files); };
     return all;

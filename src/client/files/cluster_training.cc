@@ -52,34 +52,6 @@ std::vector<engine::StoredFile> open_stored_files(CoordinatorClient& link,
   return opened;
 }
 
-/// Returns the model file or the registered model `name`.
-SharedBytes find_initial_model(CoordinatorClient& link,
-                               const model::ImportOptions& options,
-                               const std::string& name) {
-  const auto report = [&](const std::string& used) {
-    if (used != name && options.on_message) {
-      options.on_message("continuing from " + used);
-    }
-  };
-  const std::optional<std::string> file = resolve_model_file(name, /*is_local=*/false, link);
-  std::optional<ServedModel> registered;
-  try {
-    registered = file ? std::nullopt : find_registered(link, name);
-  } catch (const Error& error) {
-    if (error.code() != ErrorCode::kUnreachable) {
-      throw;
-    }
-    static_cast<void>(engine::local_initial_model(name));  // A mistyped path is the likelier cause.
-    throw;
-  }
-  if (registered) {
-    report(version_reference(registered->model, registered->version));
-    return link.get_blob(registered->file).bytes;
-  }
-  report(file.value_or(name));
-  return engine::local_initial_model(file.value_or(name));
-}
-
 /// Finds `wanted` in the registry, unless it means a file. Otherwise imports it like
 /// engine::local_backbone() and registers it.
 ServedModel resolve_backbone(CoordinatorClient& link,
@@ -128,7 +100,6 @@ engine::Resolvers cluster_resolvers(CoordinatorClient& link,
   resolvers.backbone = [&link, options](const std::string& name) {
     return engine::registered_backbone(resolve_backbone(link, name, options));
   };
-  resolvers.initial_model = std::bind_front(find_initial_model, std::ref(link), options);
   resolvers.check_finetune = [&link, nodes] {
     wire::check_finetune_nodes(find_nodes(link), nodes);
   };

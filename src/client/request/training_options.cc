@@ -39,8 +39,7 @@ engine::TrainingOptions parse_positional_options(const program::Arguments& argum
     if (arguments.given(argument)) {
       check_given_once(arguments, name, argument);
       values[option] = arguments.raw(argument);
-    } else if (!values.contains(option) && !values.contains("preset") &&
-               (name != "--hidden" || !values.contains("init_from"))) {
+    } else if (!values.contains(option) && !values.contains("preset")) {
       throw invalid_input(
           std::string(argument) +
           " is required; see client --help, or add --preset fast to use its defaults");
@@ -78,6 +77,10 @@ void add_training_options(program::CommandLine& line) {
         .visibility(option.is_common ? Visibility::kCommon : Visibility::kAdvanced);
     add_table_option(line, option);
   }
+  for (const engine::WithdrawnOption& option : engine::withdrawn_options()) {
+    line.visibility(Visibility::kHidden)
+        .option(command_line_spelling(option.name), "X", std::nullopt, "");
+  }
   line.group("Job and connection")
       .visibility(Visibility::kAdvanced)
       .option("--timing", "FILE", std::nullopt, "write round and task durations as CSV");
@@ -90,6 +93,11 @@ void add_weight_option(program::CommandLine& line) {
 }
 
 TrainRequest read_training_options(const program::Arguments& arguments) {
+  for (const engine::WithdrawnOption& option : engine::withdrawn_options()) {
+    if (arguments.given(command_line_spelling(option.name))) {
+      engine::check_not_withdrawn(option.name);
+    }
+  }
   TrainRequest request;
   read_common_options(arguments, request);
   request.priority = {read_priority(arguments), read_job_weight(arguments)};

@@ -54,14 +54,6 @@ engine::Resolvers coordinator_resolvers(Call& call, const NodeFilter& nodes) {
     return engine::registered_backbone(*backend.predictor.served(
         resolve_backbone(backend.coordinator, backend.preparations, name, user)));
   };
-  resolvers.initial_model = [&backend](const std::string& name) {
-    BlobRepository& blobs = backend.coordinator.blobs();
-    if (!name.starts_with(kStoreScheme)) {
-      return blobs.get(backend.coordinator.models().resolve(name)->file).bytes;
-    }
-    return share_bytes(ExtentReader(std::bind_front(&BlobRepository::get, &blobs))
-                           .read(backend.uploads.open(name).extents, UINT64_MAX));
-  };
   resolvers.check_finetune = [&backend, nodes] {
     wire::check_finetune_nodes(backend.coordinator.membership().nodes(), nodes);
   };
@@ -86,9 +78,6 @@ wire::JobAccepted submit_training(Call& call, const wire::TrainDataRequest& requ
   submission.options.model =
       request.model.empty() ? engine::default_model_name(paths.training.front()) : request.model;
   check_model_name(submission.options.model);
-  if (options.init_from.starts_with(kStoreScheme)) {
-    job.inputs.push_back(call.backend.uploads.open(options.init_from).info.ref());
-  }
   submission.options.record_inputs(job.inputs, job.blobs);
   submit_job(
       call.backend.coordinator, submission, job.specification, job.blobs, job.deferred_blobs);

@@ -139,15 +139,6 @@ void check_head_fits(const JobSpecification& specification, const BlobLoader& lo
   }
 }
 
-void check_initial_weights(const ml::Learner& learner, std::string_view weights) {
-  const std::size_t count = std::max(1U, learner.folds());
-  const std::size_t bytes = weights.size() / count;
-  for (std::size_t n = 0; n < count; ++n) {
-    require_input(learner.accepts(weights.substr(n * bytes, bytes)),
-                  "the initial weights are not finite, or do not match the topology");
-  }
-}
-
 }  // namespace
 
 JobAdded admit_job(const std::string& id,
@@ -159,7 +150,8 @@ JobAdded admit_job(const std::string& id,
     check_head_fits(*specification, load);
     rows = checked_rows(*specification, load);
     if (const std::optional<BlobRef>& weights = specification->training().initial_weights) {
-      check_initial_weights(*specification->learner(), *load(*weights).bytes);
+      require_input(specification->learner()->accepts(*load(*weights).bytes),
+                    "the initial weights are not finite, or do not match the topology");
     }
   } else if (const PredictionPlan* const plan = specification->prediction();
              plan != nullptr && !plan->source) {

@@ -112,7 +112,7 @@ class TableEncoding {
     // The default tolerance was tuned on small unscaled integers. On other data it mistakes the
     // slow start of gradient descent for convergence.
     if (options_.shards_by_file() && !options_.given.contains("min-loss-change") &&
-        (!are_bytes || options_.standardize != Standardize::kNo)) {
+        (!are_bytes || options_.standardize)) {
       plan_.network().min_loss_change = 0;
     }
     if (options_.quorum) {
@@ -121,18 +121,15 @@ class TableEncoding {
     }
   }
 
-  /// Chooses the standardization. A warm start must reuse the one its weights were trained with.
-  /// Otherwise regression targets are always standardized, and features only on request.
+  /// Regression targets are always standardized, and features only on request.
   void standardize() {
     ml::Standardization& all = plan_.network().standardization;
-    if (plan_.warm_start) {
-      all = plan_.warm_start->standardization();
-    } else if (options_.standardize != Standardize::kNo && !plan_.signature.encoder.is_compact()) {
+    if (options_.standardize && !plan_.signature.encoder.is_compact()) {
       all = full_standardization(training_shards());
     } else if (job_.schema.task == table::Task::kRegression) {
       all = target_standardization(training_shards());
     }
-    if (!plan_.warm_start && has_absolute_loss(plan_.network().output.link)) {
+    if (has_absolute_loss(plan_.network().output.link)) {
       use_robust_target_scale(all, training_shards());
     }
     if (plan_.embeddings.width > 0) {
@@ -157,10 +154,6 @@ class TableEncoding {
       } else {
         job_.specification.training().validation.push_back(ref);
       }
-    }
-    if (plan_.warm_start) {
-      job_.specification.training().initial_weights =
-          job_.blobs.emplace_back(plan_.warm_start->weights(plan_.network())).ref;
     }
   }
 

@@ -38,7 +38,6 @@ inline constexpr OptionScope kAdam = {"the optimiser adam", "optimizer", "adam"}
 inline constexpr OptionScope kServerMomentum = {
     "server optimisers with momentum", "server_optimizer", "momentum"};
 inline constexpr OptionScope kDropout = {"networks with dropout", "dropout", "0.1"};
-inline constexpr OptionScope kNewWeights = {"training from random weights"};
 inline constexpr OptionScope kCompactRows = {"the default recipe without a backbone"};
 inline constexpr OptionScope kEmbeddings = {"networks that learn embeddings"};
 inline constexpr OptionScope kCategoryEmbeddings = {

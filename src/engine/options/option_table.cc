@@ -140,7 +140,7 @@ std::vector<Option> column_rows() {
        .type = OptionType::kMapping,
        .help = "override column types: NAME=category,NAME=number,NAME=text",
        .is_common = true,
-       .scopes = {&scope::kTables, &scope::kNewWeights},
+       .scopes = {&scope::kTables},
        .store = store_column_types},
       {.name = "task",
        .type = OptionType::kChoice,
@@ -337,12 +337,6 @@ std::vector<Option> model_rows() {
        .help = "number of classes, whose labels must count from 0",
        .scopes = {&scope::kClassification},
        .store = [](Target to, Value value) { to.classes = value.integer(); }},
-      {.name = "init_from",
-       .placeholder = "FILE",
-       .help = "warm-start from this model",
-       .scopes = {&scope::kTables},
-       .excludes = "backbone",
-       .store = [](Target to, Value value) { to.init_from = value.text(); }},
   };
 }
 
@@ -405,10 +399,7 @@ std::vector<Option> round_rows() {
        .type = OptionType::kFlag,
        .help = "scale features to zero mean and unit variance",
        .scopes = {&scope::kRounds},
-       .store =
-           [](Target to, Value value) {
-             to.standardize = value.flag() ? Standardize::kRequested : Standardize::kNo;
-           }},
+       .store = [](Target to, Value value) { to.standardize = value.flag(); }},
       {.name = "server_optimizer",
        .type = OptionType::kChoice,
        .choices = kServerOptimizerNames,
@@ -482,8 +473,8 @@ std::vector<Option> optimizer_rows() {
       hyperparameter_row("label-smoothing", {.is_for_cnns = true}),
       hyperparameter_row("dropout"),
       hyperparameter_row("dropout-fade", {.scopes = {&scope::kDropout}}),
-      hyperparameter_row("smooth-start", {.scopes = {&scope::kEnsemble, &scope::kNewWeights}}),
-      hyperparameter_row("output-init-scale", {.scopes = {&scope::kNewWeights}}),
+      hyperparameter_row("smooth-start", {.scopes = {&scope::kEnsemble}}),
+      hyperparameter_row("output-init-scale"),
       hyperparameter_row("embedding-rate", {.scopes = {&scope::kTables, &scope::kEmbeddings}}),
       hyperparameter_row("category-dropout",
                          {.scopes = {&scope::kTables, &scope::kCategoryEmbeddings}}),
@@ -548,6 +539,22 @@ const Option* find_option(std::string_view name) {
   return found == option_table().end() ? nullptr : &*found;
 }
 
+std::span<const WithdrawnOption> withdrawn_options() {
+  static constexpr auto kAll = std::to_array<WithdrawnOption>({
+      {"init_from",
+       "train a new model on the old and the new rows, or use warm_start of MLPClassifier or "
+       "MLPRegressor in Python"},
+  });
+  return kAll;
+}
+
+void check_not_withdrawn(const std::string& name) {
+  if (const std::string alternative = alternative_to_option(name); !alternative.empty()) {
+    throw invalid_input(Diagnostic{
+        .code = "withdrawn_option", .option = name, .message = "was withdrawn; " + alternative});
+  }
+}
+
 void check_scope(const OptionValues& values, const OptionScope& scope, bool is_in_scope) {
   for (const Option& option : option_table()) {
     if (!is_in_scope && option.has_scope(scope) && values.contains(option.name)) {
@@ -561,6 +568,15 @@ void check_scope(const OptionValues& values, const OptionScope& scope, bool is_i
 }
 
 }  // namespace gradmill::engine
+
+std::string gradmill::alternative_to_option(const std::string& name) {
+  for (const engine::WithdrawnOption& option : engine::withdrawn_options()) {
+    if (name == option.name) {
+      return option.alternative;
+    }
+  }
+  return "";
+}
 
 std::vector<gradmill::OptionInfo> gradmill::list_training_options() {
   std::vector<OptionInfo> all;

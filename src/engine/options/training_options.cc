@@ -31,6 +31,7 @@ Error conflicting_options(const std::string& option,
 /// Validates `values`, and stores them over the defaults in `options`.
 TrainingOptions with_values(TrainingOptions options, const OptionValues& values) {
   for (const auto& [name, text] : values) {
+    check_not_withdrawn(name);
     const Option* const option = find_option(name);
     if (option == nullptr) {
       throw invalid_input(
@@ -104,7 +105,7 @@ TrainingOptions preset_defaults(const Preset& preset, const TrainingOptions& cho
   options.rounds = preset.rounds;
   options.hidden = preset.hidden;
   options.validate_every = preset.validate_every;
-  options.standardize = preset.standardize ? Standardize::kByPreset : Standardize::kNo;
+  options.standardize = preset.standardize;
   ml::TrainingConfig& rule = options.rule;
   rule.objective = chosen_objective(chosen);
   rule.optimizer = (chosen.values.contains("optimizer") ? chosen.rule : preset.rule).optimizer;
@@ -160,18 +161,16 @@ void check_known_scopes(const TrainingOptions& options) {
       values, scope::kServerMomentum, options.server.optimizer != ml::ServerOptimizer::kAverage);
   check_scope(values, scope::kClassification, ml::has_classes(options.rule.objective));
   check_scope(values, scope::kRegression, !ml::has_classes(options.rule.objective));
-  check_scope(values, scope::kNewWeights, options.init_from.empty());
 }
 
 /// Checks that the user has supplied what `preset` cannot.
 void check_complete(const TrainingOptions& options, const Preset& preset) {
   const ml::TrainingConfig& rule = options.rule;
   const bool has_length = rule.epochs > 0 || rule.steps_per_round > 0;
-  for (const auto& [name, is_set] :
-       {std::pair("rounds", options.rounds > 0),
-        std::pair("epochs", has_length),
-        std::pair("hidden", !options.hidden.empty() || !options.init_from.empty()),
-        std::pair("learning_rate", rule.learning_rate > 0)}) {
+  for (const auto& [name, is_set] : {std::pair("rounds", options.rounds > 0),
+                                     std::pair("epochs", has_length),
+                                     std::pair("hidden", !options.hidden.empty()),
+                                     std::pair("learning_rate", rule.learning_rate > 0)}) {
     if (preset.name.empty() && !is_set) {
       throw missing_option(name,
                            "is required for manually configured rounds",

@@ -29,17 +29,6 @@ inline constexpr std::array<std::string_view, 3> kEffortNames = {"auto", "fast",
 enum class Strategy { kAuto, kEnsemble, kRounds };
 inline constexpr std::array<std::string_view, 3> kStrategyNames = {"auto", "ensemble", "rounds"};
 
-/// Whether a federated-averaging job scales features to zero mean and unit variance.
-enum class Standardize {
-  kNo,
-  /// A preset enabled feature standardization. It is skipped on a warm start from an unstandardized
-  /// model.
-  kByPreset,
-  /// The user requested feature standardization. The request is an error on a warm start from an
-  /// unstandardized model.
-  kRequested,
-};
-
 /// The minimum number of shard results needed to finish a round after its deadline has passed.
 struct Quorum {
   /// The number of shard results needed to finish a training round, or 0 if given as a fraction.
@@ -77,7 +66,6 @@ struct TrainingOptions {
   ClassWeights class_weights;
   std::string positive_class;  ///< A label; empty selects the rarer of two classes.
   std::string metric;          ///< Metric for model selection; empty selects the default.
-  std::string init_from;       ///< The user's name for the model of a warm start, or empty.
   std::string backbone;        ///< The user's name for the pretrained model; images have a default.
 
   bool fine_tune = false;
@@ -114,7 +102,7 @@ struct TrainingOptions {
   std::optional<Quorum> quorum;
   std::chrono::milliseconds round_deadline{0};
   ml::ServerRule server;
-  Standardize standardize = Standardize::kNo;
+  bool standardize = false;  ///< Whether features are scaled to zero mean and unit variance.
   /// Whether the learning rate comes from a preset rather than the user, and must therefore be
   /// scaled for the shard count and the objective.
   bool uses_preset_learning_rate = false;

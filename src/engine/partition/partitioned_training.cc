@@ -321,8 +321,7 @@ class PartitionedTraining {
 };
 
 bool options_allow_partitions(const TrainingOptions& options) {
-  return options.uses_default_recipe() && options.backbone.empty() && options.init_from.empty() &&
-         options.target_count == 0;
+  return options.uses_default_recipe() && options.backbone.empty() && options.target_count == 0;
 }
 
 /// Explains why a table was not read in partitions. Returns nothing for a small table.

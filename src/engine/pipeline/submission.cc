@@ -63,7 +63,6 @@ class JobCreator {
   TrainingJob operator()(DataSet data) {
     require_table_options();
     if (options_.backbone.empty()) {
-      data.initial_model = initial_model();
       return plan_and_encode(std::move(data), options_);
     }
     add_backbone(resolvers_.backbone(options_.backbone), InputKind::kText);
@@ -193,15 +192,8 @@ class JobCreator {
       }
     }
     return plan_and_encode_partitions(local, options_, runner, [this] {
-      return (*this)(read_data_set(manifest_.files, read_options_for(options_, initial_model())));
+      return (*this)(read_data_set(manifest_.files, options_.reading));
     });
-  }
-
-  const SharedBytes& initial_model() {
-    if (initial_model_ == nullptr && !options_.init_from.empty()) {
-      initial_model_ = resolvers_.initial_model(options_.init_from);
-    }
-    return initial_model_;
   }
 
   BlobRef add_blob(const SharedBytes& bytes) {
@@ -318,9 +310,6 @@ class JobCreator {
   }
 
   TrainingJob source_job() {
-    if (initial_model() != nullptr) {
-      manifest_.initial_model = add_blob(initial_model_);
-    }
     plan_.manifest = add_blob(share_bytes(manifest_.encode()));
     job_.specification = {std::move(plan_), manifest_.blobs()};
     return std::move(job_);
@@ -331,7 +320,6 @@ class JobCreator {
   FileContents stored_;                      // All stored files at the input's paths.
   std::map<std::string, FileRef> versions_;  // Of these files.
   Blob last_chunk_;                          // Consecutive small files share a chunk.
-  SharedBytes initial_model_;
   SourcePlan plan_ = {.options = options_.values};
   Manifest manifest_;
   TrainingJob job_;

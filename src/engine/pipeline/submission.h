@@ -36,8 +36,6 @@ struct Resolvers {
   std::function<Backbone(const std::string&)> backbone = [](const std::string& source) {
     return local_backbone(source, {});
   };
-  /// Returns the model file of a warm start.
-  std::function<SharedBytes(const std::string&)> initial_model = local_initial_model;
   /// Called with the tables that will be read, so that an interface can reject them early.
   std::function<void(const DataFiles&)> check_files = [](const DataFiles&) {};
   /// Throws Error(kInvalidInput) with the install command if the job's executor cannot train image

@@ -121,12 +121,12 @@ class CandidateBuilder {
     rule_.dropout = 0.15;
     rule_.dropout_fade = 0.5;
     rule_.learning_rate_fan_in = 100;
-    rule_.smooth_start = has_classes() && options_.init_from.empty() ? 0.7 : 0;
+    rule_.smooth_start = has_classes() ? 0.7 : 0;
     rule_.members = fold_count();
     rule_.output.link = data_.targets.is_multi_label ? ml::Link::kLogit : ml::Link::kIdentity;
   }
 
-  /// Sets what applies to compact rows, but not to heads or to models with an expanded encoder.
+  /// Sets what applies to compact rows, but not to heads.
   void set_table_hyperparameters() {
     rule_.inputs = data_.inputs;
     rule_.schedule = options_.given.contains("schedule") ? rule_.schedule : ml::Schedule::kOneCycle;
@@ -238,8 +238,7 @@ class CandidateBuilder {
   }
 
   void make_fast() {
-    if (data_.outputs <= kOutputsWithStatisticsMax && options_.init_from.empty() &&
-        !data_.inputs.empty()) {
+    if (data_.outputs <= kOutputsWithStatisticsMax && !data_.inputs.empty()) {
       select_inputs();
       return;
     }

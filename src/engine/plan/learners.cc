@@ -36,9 +36,6 @@ Diagnostic obstacle_to_trees(const DataShape& data, const TrainingOptions& optio
   if (!options.uses_default_recipe() || options.strategy == Strategy::kRounds) {
     return {.message = "train in rounds", .remedy = use_networks};
   }
-  if (!options.init_from.empty()) {
-    return {.message = "continue from a model", .remedy = use_networks};
-  }
   if (data.inputs.empty() || has_only_text(data)) {
     return {.message = "train on images or free text", .remedy = use_networks};
   }

@@ -24,13 +24,6 @@ std::uint32_t positive_class_index(const table::Schema& schema,
   return rows(labels[0]) < rows(labels[1]) ? 0 : 1;
 }
 
-std::string_view metric_minimized_by(ml::Link link) {
-  return link == ml::Link::kLog1p      ? "rmsle"
-         : link == ml::Link::kRelative ? "mape"
-         : has_absolute_loss(link)     ? "mae"
-                                       : "rmse";
-}
-
 Diagnostic wide_range_note(const TargetProfile& targets) {
   Diagnostic note = {
       .code = "wide_target_range",
@@ -44,24 +37,6 @@ Diagnostic wide_range_note(const TargetProfile& targets) {
 }
 
 }  // namespace
-
-Diagnostic inherited_loss_warning(const DataShape& data,
-                                  const TrainingOptions& options,
-                                  ml::Link inherited) {
-  const std::string_view kept = metric_minimized_by(inherited);
-  if (options.metric.empty() || options.metric == kept || options.shards_by_file() ||
-      kept == metric_minimized_by(
-                  output_for_metric(data, options.metric).value_or(ml::OutputTransform()).link)) {
-    return {};
-  }
-  return {.code = "loss_differs_from_metric",
-          .message =
-              fmt::format("training continues with the loss of {}, which suits {} rather than {}",
-                          options.init_from,
-                          kept,
-                          options.metric),
-          .remedy = {.option = "init_from", .advice = "omit {} to train with a matching loss"}};
-}
 
 std::optional<ml::OutputTransform> output_for_metric(const DataShape& data,
                                                      const std::string& metric) {

@@ -10,12 +10,6 @@
 
 namespace gradmill::engine {
 
-/// Returns a warning if the `inherited` link of a warm start does not suit the job's metric, or
-/// else an empty message.
-[[nodiscard]] Diagnostic inherited_loss_warning(const DataShape& data,
-                                                const TrainingOptions& options,
-                                                ml::Link inherited);
-
 /// Returns the output transform whose loss matches `metric`, or nullopt if the mean is to be
 /// estimated. Throws Error(kInvalidInput) if the metric is undefined for the targets.
 [[nodiscard]] std::optional<ml::OutputTransform> output_for_metric(const DataShape& data,

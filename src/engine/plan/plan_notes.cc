@@ -83,12 +83,6 @@ void add_plan_notes(TablePlan& plan) {
   }
   std::ranges::move(learner_notes(plan.shape, plan.options),
                     std::back_inserter(plan.job.schema.notes));
-  if (const auto& earlier = plan.predecessor()) {
-    plan.warn(earlier->dropped_members_warning());
-  }
-  if (plan.warm_start) {
-    plan.warn(inherited_loss_warning(plan.shape, plan.options, plan.network().output.link));
-  }
   if (!plan.held_out.empty() && plan.job.schema.time) {
     plan.warn({.code = "latest_rows_held_out",
                .column = plan.job.schema.columns[*plan.job.schema.time].name,
@@ -101,12 +95,6 @@ void add_plan_notes(TablePlan& plan) {
         {.code = "rows_held_out",
          .message = std::to_string(plan.held_out.size()) + " rows are held out for validation",
          .remedy = {.option = "validation", .advice = "use {} to supply your own"}});
-  }
-  if (plan.warm_start && !plan.data.validation) {
-    plan.warn({.code = "optimistic_validation",
-               .message = "if " + plan.options.init_from +
-                          " was trained on these rows, the validation error is optimistic",
-               .remedy = {.option = "validation", .advice = "use {} to supply unseen rows"}});
   }
 }
 

@@ -143,9 +143,6 @@ RoundsPlan explicit_round_plan(const DataShape& data, const TrainingOptions& opt
       output && !options.shards_by_file()) {
     plan.rule.output = *output;
   }
-  if (data.inputs.embedding_rows() > 0 && !options.given.contains("embedding-rate")) {
-    plan.rule.embedding_rate = kEmbeddingRate;  // The embeddings come from a warm start.
-  }
   if (options.uses_preset_learning_rate) {
     // Preset learning rates were tuned on eleven shards, whose gradient noise averages out.
     // Regression needs a lower rate because its gradient, unlike that of softmax, is unbounded.

@@ -5,9 +5,8 @@
 
 namespace gradmill::engine {
 
-/// Reads the initial model, infers the schema, and sets the plan's rows, embedded columns and class
-/// labels. Throws Error(kInvalidInput) if the table is unusable or does not match the initial
-/// model.
+/// Infers the schema, and sets the plan's rows, embedded columns and class labels. Throws
+/// Error(kInvalidInput) if the table is unusable.
 void plan_columns(TablePlan& plan, const Population* population);
 
 }  // namespace gradmill::engine

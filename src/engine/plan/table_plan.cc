@@ -27,7 +27,6 @@
 #include "engine/plan/split_warnings.h"
 #include "engine/plan/table_columns.h"
 #include "engine/plan/table_shards.h"
-#include "engine/plan/warm_start.h"
 #include "ml/ensemble/portfolio.h"
 
 namespace gradmill::engine {
@@ -108,9 +107,7 @@ class TablePlanner {
   /// Fits the encoder to the training rows, then chooses a plan for the resulting features.
   void fit() {
     throw_if_stopped(options_.stop);
-    if (!warm_start_) {
-      fit_encoder();
-    }
+    fit_encoder();
     DataShape& shape = result_.shape;
     shape = {
         .rows = row_count(),
@@ -134,15 +131,6 @@ class TablePlanner {
     shard_count_ = recipe.shards;
     check_data_scopes(shape, options_, is_ensemble(), data_.validation.has_value());
     check_learners(shape, options_);
-    if (warm_start_) {
-      warm_start_->adopt(network());
-      if (ml::is_exponential(network().output.link) && !shape.targets.is_non_negative) {
-        throw invalid_option(
-            "init_from",
-            options_.init_from +
-                " has a log link, which cannot predict negative targets; train a new model");
-      }
-    }
     check_network_size(network());
   }
 
@@ -253,7 +241,6 @@ class TablePlanner {
   TrainingOptions& options_ = result_.options;
   TrainingJob& job_ = result_.job;
   model::Signature& signature_ = result_.signature;
-  std::optional<WarmStart>& warm_start_ = result_.warm_start;
   model::Rows& rows_ = result_.rows;
   RepeatedRows& repeats_ = result_.repeats;
   model::Rows& held_out_ = result_.held_out;

@@ -9,7 +9,6 @@
 #include "engine/plan/repeated_rows.h"
 #include "engine/plan/sample_weights.h"
 #include "engine/plan/training_job.h"
-#include "engine/plan/warm_start.h"
 
 namespace gradmill::engine {
 
@@ -20,8 +19,6 @@ struct TablePlan {
   ColumnEmbeddings embeddings;
   TrainingJob job{};  ///< Without shards, standardization and learners.
   model::Signature signature{};
-  std::optional<WarmStart> warm_start{};
-  std::optional<WarmStart> replaced{};           ///< An initial model without networks.
   std::vector<ml::TrainingConfig> candidates{};  ///< The networks of an ensemble.
   DataShape shape{};
   model::Rows rows{};      ///< The training rows.
@@ -38,10 +35,6 @@ struct TablePlan {
   [[nodiscard]] bool is_head() const { return embeddings.width > 0; }
   /// Returns the number of encoded and embedded features.
   [[nodiscard]] std::size_t feature_count() const;
-  /// Returns the model of `init_from`, whether or not its weights are used.
-  [[nodiscard]] const std::optional<WarmStart>& predecessor() const {
-    return warm_start ? warm_start : replaced;
-  }
   /// Adds a note for the user.
   void note(Diagnostic diagnostic);
   /// Adds a warning for the user, unless its message is empty.

@@ -123,18 +123,15 @@ void profile_range(const ml::Shard& truth, std::size_t target, TargetProfile& pr
 void check_classes(const table::Schema& schema, std::size_t rows, const TrainingOptions& options) {
   const std::size_t classes = schema.classes.size();
   const bool is_unlearnable = classes < 2 || (2 * classes > rows && !options.columns.task);
-  const bool has_predefined_classes = !options.init_from.empty() || options.classes;
-  if (schema.task == table::Task::kClassification && is_unlearnable && !has_predefined_classes &&
+  if (schema.task == table::Task::kClassification && is_unlearnable && !options.classes &&
       !schema.warnings.empty()) {
     throw invalid_input(label_column_warning(schema.warnings));
   }
 }
 
-std::vector<std::string> class_labels(const table::Schema& schema,
-                                      const TrainingOptions& options,
-                                      const model::Signature& inherited) {
-  std::vector<std::string> known = inherited.labels;
-  if (options.init_from.empty() && (options.classes || options.shards_by_file())) {
+std::vector<std::string> class_labels(const table::Schema& schema, const TrainingOptions& options) {
+  std::vector<std::string> known;
+  if (options.classes || options.shards_by_file()) {
     known = formats::numbered_labels(numbered_classes(schema, options));
   }
   std::vector<std::string> labels = known;

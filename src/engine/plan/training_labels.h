@@ -12,11 +12,10 @@ namespace gradmill::engine {
 /// Throws Error(kInvalidInput) if the label has a single class, or too many to learn from `rows`.
 void check_classes(const table::Schema& schema, std::size_t rows, const TrainingOptions& options);
 
-/// Returns the class labels by class index: the `inherited` labels of a warm start, followed by
-/// those of the table. Throws Error(kInvalidInput) if they are too many or contradict --classes.
+/// Returns the class labels by class index. Throws Error(kInvalidInput) if they are too many or
+/// contradict --classes.
 [[nodiscard]] std::vector<std::string> class_labels(const table::Schema& schema,
-                                                    const TrainingOptions& options,
-                                                    const model::Signature& inherited);
+                                                    const TrainingOptions& options);
 
 /// Summarises the regression or multi-label targets of `rows`. Throws Error(kInvalidInput) if their
 /// sum of squares could overflow or underflow.

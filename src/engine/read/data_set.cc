@@ -6,10 +6,6 @@
 #include <utility>
 
 #include "base/error.h"
-#include "base/mapped_file.h"
-#include "ml/config_names.h"
-#include "model/exchange/model_format.h"
-#include "model/signature.h"
 #include "protocol/file_name.h"
 #include "table/read/formats/file_format.h"
 #include "table/read/read_table.h"
@@ -41,11 +37,6 @@ void add_directory(const std::vector<std::string>& all, DataFiles& files) {
   }
 }
 
-void check_not_onnx(const std::string& name) {
-  require_input(exchange::model_format_of(name) != exchange::ModelFormat::kOnnx,
-                name + ": ONNX is export-only; use a .safetensors file");
-}
-
 }  // namespace
 
 DataFiles find_data_files(const DataPaths& paths, const FileSystemOf& files_of) {
@@ -71,37 +62,6 @@ Diagnostic ignored_files_note(const std::vector<std::string>& ignored) {
   return {.code = "files_ignored",
           .message = "files ignored because they are not named like the train* files: " +
                      std::to_string(ignored.size()) + ", e.g. " + ignored.front()};
-}
-
-SharedBytes local_initial_model(const std::string& path) {
-  check_not_onnx(path);
-  const std::string completed = path + ".safetensors";
-  return map_file(!table::local_files().is_regular_file(path) &&
-                          exchange::is_gradmill_model(completed)
-                      ? completed
-                      : path);
-}
-
-formats::ModelFile decode_initial_model(const SharedBytes& file, const TrainingOptions& options) {
-  const std::string& name = options.init_from;
-  check_not_onnx(name);
-  require_input(file != nullptr, name + ": is not among the job's files");
-  const formats::ImportOptions defaults = {std::string(name_of(options.rule.activation))};
-  return formats::decode_model(file, name, defaults);
-}
-
-table::ReadOptions read_options_for(const TrainingOptions& options,
-                                    const SharedBytes& initial_model) {
-  table::ReadOptions reading = options.reading;
-  if (initial_model != nullptr) {
-    const auto signature =
-        model::Signature::of(decode_initial_model(initial_model, options), options.init_from);
-    reading.format = reading.format.with_defaults(signature.encoder.header().format);
-    if (const table::Header& header = signature.encoder.header(); header.has_header) {
-      reading.needed.emplace(header.names.begin(), header.names.end());
-    }
-  }
-  return reading;
 }
 
 DataSet read_data_set(DataFiles files, const table::ReadOptions& options) {

@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "engine/options/training_options.h"
-#include "model/formats/model_file.h"
 #include "table/read/file_system.h"
 #include "table/table.h"
 
@@ -51,20 +50,7 @@ struct DataSet {
   /// Whether the last training column holds sample weights that the user supplied separately. The
   /// model then does not list that column among its inputs.
   bool has_appended_weights = false;
-  SharedBytes initial_model{};  ///< The model file of a warm start.
 };
-
-/// Maps the model file at `path`, to which .safetensors may be added. Throws Error(kInvalidInput).
-[[nodiscard]] SharedBytes local_initial_model(const std::string& path);
-
-/// Decodes DataSet::initial_model. Throws Error(kInvalidInput).
-[[nodiscard]] formats::ModelFile decode_initial_model(const SharedBytes& file,
-                                                      const TrainingOptions& options);
-
-/// Returns how to parse a job's tables. A warm start keeps the model's encoder, so its tables are
-/// parsed like the model's. `initial_model` may be null.
-[[nodiscard]] table::ReadOptions read_options_for(const TrainingOptions& options,
-                                                  const SharedBytes& initial_model);
 
 /// Parses the data files. Throws Error(kInvalidInput), naming the file, if one cannot be parsed.
 [[nodiscard]] DataSet read_data_set(DataFiles files, const table::ReadOptions& options = {});

@@ -23,7 +23,6 @@ auto as_tuple(MaybeConst<Manifest> auto& data) {
                   data.parsed_training,
                   data.parsed_validation,
                   data.has_appended_weights,
-                  data.initial_model,
                   data.limits,
                   data.partition_bytes,
                   data.validation_rows,
@@ -51,7 +50,7 @@ std::vector<BlobRef> Manifest::blobs() const {
   for (const ManifestImage& image : images) {
     add(image.content);
   }
-  for (const std::optional<BlobRef>& blob : {parsed_training, parsed_validation, initial_model}) {
+  for (const std::optional<BlobRef>& blob : {parsed_training, parsed_validation}) {
     if (blob) {
       all.insert(*blob);
     }
@@ -79,10 +78,8 @@ DataSet Manifest::read_tables(const TrainingOptions& options, const BlobLoader& 
     BinaryReader::require(rows.file_ends.size() == paths.size());
     return rows;
   };
-  DataSet data = {.files = files,
-                  .has_appended_weights = has_appended_weights,
-                  .initial_model = initial_model ? load(*initial_model).bytes : nullptr};
-  const table::ReadOptions reading = read_options_for(options, data.initial_model);
+  DataSet data = {.files = files, .has_appended_weights = has_appended_weights};
+  const table::ReadOptions& reading = options.reading;
   data.training = read(files.training, parsed_training, reading);
   if (!files.validation.empty()) {
     data.validation =

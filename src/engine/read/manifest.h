@@ -34,8 +34,7 @@ struct Manifest {
   // Tables that the submitter has parsed (table/table_codec.h). They replace the files' contents.
   std::optional<BlobRef> parsed_training{};
   std::optional<BlobRef> parsed_validation{};
-  bool has_appended_weights = false;       ///< See DataSet.
-  std::optional<BlobRef> initial_model{};  ///< See DataSet.
+  bool has_appended_weights = false;  ///< See DataSet.
   DataLimits limits{};
   std::uint64_t partition_bytes = default_partition_bytes();
   /// See TableOrigin. The submitter computes it if it has erased ignored columns, which it covers.

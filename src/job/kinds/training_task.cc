@@ -92,9 +92,7 @@ ml::FitRequest fit_request(const EnsemblePlan& plan,
                            const BlobLoader& load) {
   ml::FitRequest request = seeded_fit_request(plan, spec);
   if (plan.initial_weights) {
-    const std::uint32_t folds = plan.portfolio.folds();
-    const std::uint64_t bytes = plan.initial_weights->bytes / folds;
-    request.start = load(*plan.initial_weights).bytes->substr(spec.fold % folds * bytes, bytes);
+    request.start = *load(*plan.initial_weights).bytes;
   }
   return request;
 }

@@ -11,7 +11,7 @@ namespace gradmill::job {
 /// Returns the task that runs one fit of an ensemble.
 [[nodiscard]] Task fit_task(const Definition& definition, TaskKey key, const ml::FitSpec& spec);
 
-/// Returns the request of a fit, with its part of any warm start. Errors of `load` propagate.
+/// Returns the request of a fit, with any initial weights. Errors of `load` propagate.
 [[nodiscard]] ml::FitRequest fit_request(const EnsemblePlan& plan,
                                          const ml::FitSpec& spec,
                                          const BlobLoader& load);

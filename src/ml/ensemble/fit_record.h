@@ -28,7 +28,7 @@ struct FitSpec {
 
 struct FitRequest {
   FitSpec spec{};
-  std::string start{};  ///< The parameters of a warm start; empty for seeded ones.
+  std::string start{};  ///< The pretrained weights of a network to fine-tune, or empty.
   CurveMetric metric{};
 };
 

@@ -127,20 +127,15 @@ void fit_inputs_to_labels(const TrainingConfig& rule,
 template <class T>
 FitStart<T> prepare_fit(const TrainingConfig& rule,
                         const SampleRows<T>& samples,
-                        std::span<const std::uint32_t> rows,
-                        std::string_view warm_start) {
-  FitStart<T> start = {warm_start.empty() ? initial_parameters<T>(rule)
-                                          : parameters_from<T>(warm_start)};
+                        std::span<const std::uint32_t> rows) {
+  FitStart<T> start = {initial_parameters<T>(rule)};
   fit_inputs_to_labels(rule, samples, rows, start);
-  if (warm_start.empty()) {
-    scale_first_layer(
-        rule,
-        start.inputs.relevance,
-        rule.inputs.empty() ? non_bin_features(samples) : non_bin_features(rule.inputs),
-        start.parameters);
-    clear_unseen_embeddings(
-        rule, samples, rows, start.parameters.data() + parameter_count(rule.topology));
-  }
+  scale_first_layer(rule,
+                    start.inputs.relevance,
+                    rule.inputs.empty() ? non_bin_features(samples) : non_bin_features(rule.inputs),
+                    start.parameters);
+  clear_unseen_embeddings(
+      rule, samples, rows, start.parameters.data() + parameter_count(rule.topology));
   return start;
 }
 
@@ -155,11 +150,9 @@ template std::vector<float> seeded_parameters(const TrainingConfig&, std::span<c
 template std::vector<double> seeded_parameters(const TrainingConfig&, std::span<const float>);
 template FitStart<float> prepare_fit(const TrainingConfig&,
                                      const SampleRows<float>&,
-                                     std::span<const std::uint32_t>,
-                                     std::string_view);
+                                     std::span<const std::uint32_t>);
 template FitStart<double> prepare_fit(const TrainingConfig&,
                                       const SampleRows<double>&,
-                                      std::span<const std::uint32_t>,
-                                      std::string_view);
+                                      std::span<const std::uint32_t>);
 
 }  // namespace gradmill::ml

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <cstdint>
 #include <span>
-#include <string_view>
 #include <vector>
 
 #include "ml/ensemble/fit_record.h"
@@ -64,13 +63,11 @@ struct FitStart {
   FittedInputs inputs{};
 };
 
-/// Prepares a fit, reading only the labels of the training `rows`. Starts from `warm_start`, of
-/// which only the target statistics are replaced, or from seeded parameters if that is empty.
+/// Prepares a fit, reading only the labels of the training `rows`.
 template <class T>
 [[nodiscard]] FitStart<T> prepare_fit(const TrainingConfig& rule,
                                       const SampleRows<T>& samples,
-                                      std::span<const std::uint32_t> rows,
-                                      std::string_view warm_start);
+                                      std::span<const std::uint32_t> rows);
 
 /// Returns the seeded parameters of prepare_fit(), as far as they are known without the rows.
 template <class T>

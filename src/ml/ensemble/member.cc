@@ -54,7 +54,7 @@ class MemberTraining {
   FitResult run() {
     require_input(!rows_.training.empty() && (spec_.refit_epoch > 0 || !rows_.held_out.empty()),
                   "invalid ensemble task: it has no training rows or no held-out rows");
-    FitStart<T> start = prepare_fit<T>(rule_, samples_, rows_.training, attempt_.request.start);
+    FitStart<T> start = prepare_fit<T>(rule_, samples_, rows_.training);
     trainer_.start(rule_, start.parameters, std::move(start.inputs));
     // Search candidates can share their initial weights, and jobs share fit specifications.
     const std::uint64_t fingerprint =

@@ -21,9 +21,8 @@ FitResult run_fit(const TrainingConfig& rule,
   }
   const FitAttempt attempt = {decode_fit_request(request), checkpoint, control};
   const auto& spec = attempt.request.spec;
-  const auto& start = attempt.request.start;
   if (spec.fold > rule.members || spec.refit_epoch > rule.epochs ||
-      (!start.empty() && start.size() != network_bytes(rule))) {
+      !attempt.request.start.empty()) {
     throw invalid_input("invalid ensemble task: its fold, epoch or weights are out of range");
   }
   const TrainingConfig own = member_rule(rule, spec.fold % rule.members);

@@ -133,11 +133,8 @@ class RoundMerge {
         next_.blobs.push_back(round_blob(bytes_from<float>(tables)));
       }
     }
-    std::vector<T>& flat = message_.layers;  // So far, all parameters of a warm start.
-    if (flat.empty()) {
-      flat = seeded_parameters<T>(member_rule(rule_, message_.spec.fold % rule_.members),
-                                  message_.relevance);
-    }
+    std::vector<T>& flat = message_.layers = seeded_parameters<T>(
+        member_rule(rule_, message_.spec.fold % rule_.members), message_.relevance);
     const std::size_t layers = parameter_count(rule_.topology);
     message_.embeddings.append({flat.data() + layers, member_spec(rule_).embedding_size()},
                                rule_.topology.units[1]);
@@ -293,12 +290,10 @@ class MlpInRounds final : public FitInRounds {
 
   [[nodiscard]] RoundState start(const FitRequest& request,
                                  std::span<const std::uint64_t> shard_rows) const override {
-    require_input(request.start.empty() || request.start.size() == network_bytes(rule_),
-                  kMalformedRound);
+    require_input(request.start.empty(), kMalformedRound);
     RoundMessage<T> message = {.spec = request.spec,
                                .schedule = round_schedule(rule_, shard_rows),
-                               .metric = request.metric,
-                               .layers = parameters_from<T>(request.start)};
+                               .metric = request.metric};
     OuterState<T> outer;
     const Blob first = round_blob(encode_fields(message));
     return {{first, first, round_blob(encode_fields(outer))}};
