@@ -28,7 +28,6 @@ struct WeightsWritten {
   2: string output,                     // Path of the output file.
   3: i32 round,                         // The round that produced the weights.
   4: optional double validation_error,  // Validation error after that round.
-  5: bool exact,                        // True if every round included every shard.
   6: common.Digest parameters_sha256
 }
 
@@ -78,9 +77,4 @@ struct MemberShown {
   1: i32 member,               // Ensemble member number, starting at 1.
   2: double validation_error,  // Validation error of the ensemble up to and including this member.
   3: double seconds
-}
-
-struct IncompleteRound {
-  1: i32 round,
-  2: list<i32> missing_shards
 }

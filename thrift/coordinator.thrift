@@ -100,7 +100,6 @@ struct RoundReport {
   6: list<TaskReport> tasks,            // Task reports in shard order, if requested. Truncated to
                                         // fit the response size limit.
   8: optional double score,             // The job's metric. May be unset if that is the error.
-  7: list<i32> missing_shards           // Shards omitted from the round, numbered from 1.
 }
 
 /** One node's task counts for a job. */
@@ -175,7 +174,6 @@ struct JobStatus {
   14: i32 shards_done,                           // Tasks finished in the current round.
   15: optional i32 best_round,                   // The best round so far, for jobs with keep_best
                                                  // or early_stop.
-  16: bool exact,                                // True if every round included every shard.
   17: optional common.Digest parameters_sha256,  // Digest of the weights of the last finished
                                                  // round, or of `best_round` if set.
   18: i64 parameters_bytes,                      // Size of the weights, unless it is an ensemble.
@@ -259,7 +257,6 @@ struct JobSummary {
   9: i32 rounds,
   10: i32 shards,
   11: optional double validation_error,  // The error of the last validated round.
-  12: bool exact,
   13: optional string registered,
   14: i64 tasks,                         // Number of accepted task results.
   15: i64 submitted (format = "time"),

@@ -85,7 +85,7 @@ void letters_example(benchmark::State& state) {
         results[k] = ml::train_shard(rule, samples[k], parameters, position, 1, {});
         deltas[k] = {results[k].delta, deltas[k].rows};
       });
-      parameters = ml::server_step(parameters, deltas, rule.precision, {}, round, server);
+      parameters = ml::server_step(parameters, deltas, rule.precision, {}, server);
     }
   }
 }

@@ -42,6 +42,7 @@ CASES = {
     "targets": (2, REGRESSION | {"label": None}),
     "steps_per_round": (3, ROUNDS | {"epochs": None}),
     "standardize": (True, MANUAL),
+    "server_optimizer": ("average", ROUNDS),
     "validate_every": (12, NOISY),
     "early_stop": (1, NOISY | {"validate_every": None}),
     "optimizer": ("sgd", ENSEMBLE | {"learning_rate": 0.01}),
@@ -54,8 +55,8 @@ CASES = {
 MOVED = {"label", "sample_weight"}
 # The suite `finetune` tests them.
 IMAGE_ONLY = {"fine_tune", "architecture", "image_size", "augmentation", "shards"}
-# Their results depend on timing.
-PLANNED = {"budget", "quorum", "round_deadline"}
+# Its result depends on timing.
+PLANNED = {"budget"}
 
 
 def make_frame(rows=240):
@@ -228,17 +229,15 @@ def test_each_file_format_option_works_alike_in_the_cli_and_rest(interfaces, sub
     assert "does not apply" in interfaces.text("describe table.csv --sheet a", 2).stderr
 
 
-@pytest.mark.parametrize(
-    ("base", "timing"),
-    [(ENSEMBLE, {"budget": "100d"}), (ROUNDS, {"quorum": 0.5, "round_deadline": "2min"})],
-)
-def test_timing_options_give_the_same_plan(interfaces, base, timing):
+def test_a_budget_gives_the_same_plan(interfaces):
+    base, timing = ENSEMBLE, {"budget": "100d"}
+
     def plan_of(train, options):
         train(options)
         job = interfaces.http("/api/v1/jobs")["jobs"][0]["job_id"]
         planned = interfaces.http(f"/api/v1/jobs/{job}/specification")["specification"]
         # Only a job that has read its own data has a schema.
-        del planned["rounds" if "rounds" in planned else "ensemble"]["schema"]
+        del planned["ensemble"]["schema"]
         return planned
 
     expected = plan_of(interfaces.cli, base | timing)
@@ -247,14 +246,17 @@ def test_timing_options_give_the_same_plan(interfaces, base, timing):
     assert plan_of(interfaces.python, base | timing) == expected
 
 
-@pytest.mark.parametrize(("name", "alternative"), [("init_from", "warm_start")])
+@pytest.mark.parametrize(
+    ("name", "alternative"),
+    [("init_from", "warm_start"), ("quorum", "slow nodes"), ("round_deadline", "slow nodes")],
+)
 def test_a_withdrawn_option_names_its_alternative(interfaces, name, alternative):
-    flags = flags_of(ROUNDS | {name: 1})
-    assert alternative in interfaces.text(["train", "table.csv", *flags], 2).stderr
+    flag = name.replace("_", "-")
+    assert alternative in interfaces.text(f"train table.csv --{flag} 1", 2).stderr
     response = interfaces.http("/api/v1/jobs", {"data_id": "store:table.csv", name: 1})
     assert alternative in response["detail"]
     with pytest.raises(TypeError, match=f"{name}.*{alternative}"):
-        gradmill.AutoClassifier(**{name: 1})
+        AutoClassifier(**{name: 1})
 
 
 def test_rest_ignores_a_nested_parquet_column(interfaces):

@@ -54,9 +54,8 @@ struct RoundReport {
   double seconds = 0;
   double aggregate = 0;
   double validate = 0;
-  std::vector<TaskReport> tasks;       ///< In shard order.
-  std::vector<std::uint32_t> missing;  ///< The shards that missed the deadline, ascending.
-  std::optional<double> score{};       ///< See ValidationResult.
+  std::vector<TaskReport> tasks;  ///< In shard order.
+  std::optional<double> score{};  ///< See ValidationResult.
 };
 
 /// Sums over the accepted fits of one candidate.
@@ -74,7 +73,6 @@ struct Summary {
   std::uint32_t rounds = 0;      ///< An ensemble lowers it when it has chosen its candidates.
   std::uint32_t best_round = 0;  ///< 0 unless the result is the best round.
   std::optional<double> validation_error{};  ///< Of the last validated round.
-  bool exact = true;                         ///< Whether every round included every shard.
   std::uint64_t rows = 0;                    ///< The input rows of a batch job.
   std::uint64_t rows_done = 0;               ///< The leading rows that have an output.
   std::uint64_t misclassified = 0;           ///< Among `rows_done`.

@@ -23,8 +23,7 @@ inline constexpr std::array<std::string_view, 4> kOptimizerNames = {
     "gd", "sgd", "momentum", "adam"};
 inline constexpr std::array<std::string_view, 3> kScheduleNames = {
     "constant", "cosine", "one-cycle"};
-inline constexpr std::array<std::string_view, 3> kServerOptimizerNames = {
-    "average", "momentum", "adam"};
+inline constexpr std::array<std::string_view, 2> kServerOptimizerNames = {"average", "momentum"};
 
 namespace ml {
 

@@ -73,7 +73,7 @@ struct ServerHyperparameter {
   NumberRange range;
   /// The default values, indexed by ServerOptimizer. std::nullopt means that the optimiser does not
   /// use the hyperparameter, whose value must then be 0.
-  std::array<std::optional<double>, 3> defaults;
+  std::array<std::optional<double>, 2> defaults;
 
   [[nodiscard]] std::optional<double> default_for(ServerOptimizer optimizer) const {
     return defaults[static_cast<std::size_t>(optimizer)];
@@ -83,8 +83,8 @@ struct ServerHyperparameter {
 /// All hyperparameters of the federated-averaging server optimiser, in the order in which they are
 /// hashed to identify a job.
 inline constexpr std::array<ServerHyperparameter, 2> kServerHyperparameters = {{
-    {"server-eta", &ServerRule::learning_rate, kAboveZero, {1, 1, 0.01}},
-    {"server-momentum", &ServerRule::momentum, kFraction, {std::nullopt, 0.9, 0.9}},
+    {"server-eta", &ServerRule::learning_rate, kAboveZero, {1, 1}},
+    {"server-momentum", &ServerRule::momentum, kFraction, {std::nullopt, 0.9}},
 }};
 
 }  // namespace gradmill::ml

@@ -98,10 +98,6 @@ ml::HyperparameterValues hyperparameters(const JobSpecification& specification,
   if (plan.keep_best) {
     all.emplace_back("best-of-every", std::to_string(plan.validate_every));
   }
-  if (plan.quorum > 0) {
-    all.emplace_back("quorum", std::to_string(plan.quorum));
-    all.emplace_back("round-deadline-ms", std::to_string(plan.round_deadline.count()));
-  }
   return all;
 }
 

@@ -1,7 +1,6 @@
 // The job specification: everything that determines a job's result.
 #pragma once
 
-#include <chrono>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -84,11 +83,7 @@ struct RoundsPlan : TrainingPlan {
   std::uint32_t rounds = 0;          ///< >= 1.
   std::uint32_t validate_every = 1;  ///< The validation interval in rounds, >= 1.
   std::uint32_t early_stop = 0;      ///< The patience in rounds; 0 disables early stopping.
-  /// After `round_deadline`, a round ends as soon as `quorum` shards have finished. Such a round is
-  /// not reproducible. If both are 0, every round waits for all shards.
-  std::uint32_t quorum = 0;
-  std::chrono::milliseconds round_deadline{0};
-  bool keep_best = false;  ///< Return the best validated round. Implied by `early_stop`.
+  bool keep_best = false;            ///< Return the best validated round. Implied by `early_stop`.
 
   [[nodiscard]] bool takes_best_round() const { return keep_best || early_stop > 0; }
   /// Returns whether a one-based round is validated.
@@ -181,7 +176,5 @@ inline constexpr std::size_t kEncoderBytesMax = std::size_t{4} << 20U;
 inline constexpr std::uint32_t kBatchRowsMax = 1'000'000;
 /// A batch must fit in one RPC.
 inline constexpr std::uint64_t kBatchBytesMax = std::uint64_t{4} << 20U;
-inline constexpr std::chrono::milliseconds kRoundDeadlineMin{1};
-inline constexpr std::chrono::milliseconds kRoundDeadlineMax = std::chrono::hours(7 * 24);
 
 }  // namespace gradmill

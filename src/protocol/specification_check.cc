@@ -27,18 +27,6 @@ void check_number_of(const std::vector<BlobRef>& shards, const std::string& kind
                 fmt::format("a job must have 1 to {} {} shards", kShardsMax, kind));
 }
 
-/// Validates the quorum and the round deadline.
-void check_quorum(const RoundsPlan& plan, std::size_t shards) {
-  const bool deadline = plan.round_deadline.count() != 0;
-  require_input(plan.quorum == 0 || deadline, "quorum requires round-deadline");
-  require_input(plan.quorum > 0 || !deadline, "round-deadline requires quorum");
-  require_input(!deadline || (plan.round_deadline >= kRoundDeadlineMin &&
-                              plan.round_deadline <= kRoundDeadlineMax),
-                "round-deadline must be 1 ms to 7 days");
-  require_input(plan.quorum <= shards,
-                "quorum must be at most the number of training shards, " + std::to_string(shards));
-}
-
 void check_plan(const EnsemblePlan& plan, const std::vector<BlobRef>& shards) {
   const ml::Portfolio& portfolio = plan.portfolio;
   check_number_of(shards, "training");
@@ -87,7 +75,6 @@ void check_plan(const RoundsPlan& plan, const std::vector<BlobRef>& shards) {
                 "early-stop must be at most " + std::to_string(kRoundsMax));
   check_number_of(shards, "training");
   check_number_of(plan.validation, "validation");
-  check_quorum(plan, shards.size());
   require_input(!plan.initial_weights || plan.initial_weights->bytes == ml::weight_bytes(plan.rule),
                 "the size of the initial weights does not match the topology");
 }

@@ -46,8 +46,6 @@ void visit_fields(MaybeConst<RoundsPlan> auto& plan, const auto& field) {
   field("rounds", plan.rounds);
   field("validate_every", plan.validate_every);
   field("early_stop", plan.early_stop);
-  field("quorum", plan.quorum);
-  field("round_deadline_ms", plan.round_deadline);
   field("keep_best", plan.keep_best);
   field("server_optimizer", plan.server.optimizer);
   for (const ml::ServerHyperparameter& parameter : ml::kServerHyperparameters) {

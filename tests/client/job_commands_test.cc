@@ -34,7 +34,6 @@ wire::JobSummary summary(const std::string& id) {
   job.work_unit = "rounds";
   job.shards = 11;
   job.__set_validation_error(0.25);
-  job.exact = true;
   job.submitted = kSubmitted;
   return job;
 }
@@ -113,7 +112,6 @@ TEST_F(JobCommandsTest, ListPrintsTableOrJsonArray) {
   link_.summaries[1].reason = "diverged";
   link_.summaries[1].ended = kSubmitted + 1234;
   link_.summaries[1].__set_seconds(1.234);
-  link_.summaries[1].exact = false;
   link_.summaries[1].tasks = 33;
   EXPECT_EQ(run({"job", "list"}), 0);
   EXPECT_EQ(link_.calls, std::vector<std::string>{"jobs 20"});
@@ -121,23 +119,20 @@ TEST_F(JobCommandsTest, ListPrintsTableOrJsonArray) {
   std::string line;
   std::getline(lines, line);
   EXPECT_EQ(
-      line.find(
-          "JOB     KIND      STATE    PRIORITY  WEIGHT  DONE  SHARDS  TASKS  SCORE       EXACT  "
-          "MODEL  SUBMITTED"),
+      line.find("JOB     KIND      STATE    PRIORITY  WEIGHT  DONE  SHARDS  TASKS  SCORE       "
+                "MODEL  SUBMITTED"),
       0U)
       << line;
   std::getline(lines, line);
   EXPECT_EQ(
-      line.find(
-          "newest  training  running        -5       7  3/10      11      0  auc 0.2500  yes    "
-          "-      2023-11-1"),
+      line.find("newest  training  running        -5       7  3/10      11      0  auc 0.2500  "
+                "-      2023-11-1"),
       0U)
       << line;
   std::getline(lines, line);
   EXPECT_EQ(
-      line.find(
-          "older   training  failed          0       1  3/10      11     33  -           no     "
-          "-      2023-11-1"),
+      line.find("older   training  failed          0       1  3/10      11     33  -           "
+                "-      2023-11-1"),
       0U)
       << line;
   EXPECT_TRUE(line.ends_with("  1.2 s       -     -  diverged")) << line;
@@ -153,7 +148,6 @@ TEST_F(JobCommandsTest, ListPrintsTableOrJsonArray) {
   EXPECT_TRUE(json()[0].at("ended").is_null());
   EXPECT_TRUE(json()[0].at("seconds").is_null());
   EXPECT_EQ(json()[0].at("tasks"), 0);
-  EXPECT_EQ(json()[0].at("exact"), true);
 }
 
 TEST_F(JobCommandsTest, EmptyListPrintsHeaderOrEmptyArray) {
@@ -226,17 +220,13 @@ TEST_F(JobCommandsTest, ShowPrintsStatusAndSpecification) {
   job.rounds()->rule.topology.units = {16, 24, 26};
   job.rounds()->rule.learning_rate = 0.5;
   job.rounds()->rule.epochs = 2;
-  job.rounds()->quorum = 3;
-  job.rounds()->round_deadline = std::chrono::milliseconds(1500);
   job.shards.assign(3, {sha256("one"), 1});
   EXPECT_EQ(run({"job", "show", "j"}), 0);
   for (const char* const line : {"state:                 paused\n",
                                  "requested:             pause\n",
                                  "topology:              16-24-26\n",
                                  "node:                  h:1: 5 tasks, 0 refused, 0 failed\n",
-                                 "learning-rate:         0.5\n",
-                                 "quorum:                3\n",
-                                 "round-deadline-ms:     1500\n"}) {
+                                 "learning-rate:         0.5\n"}) {
     EXPECT_NE(out_.str().find(line), std::string::npos) << line << out_.str();
   }
   EXPECT_EQ(run({"job", "show", "j", "--format", "json"}), 0);
@@ -245,8 +235,6 @@ TEST_F(JobCommandsTest, ShowPrintsStatusAndSpecification) {
   EXPECT_TRUE(json().at("parameters_sha256").is_null());
   EXPECT_EQ(json().at("specification").at("learning_rate"), 0.5);
   EXPECT_EQ(json().at("specification").at("optimizer"), "gd");
-  EXPECT_EQ(json().at("specification").at("quorum"), 3);
-  EXPECT_EQ(json().at("specification").at("round_deadline_ms"), 1500);
   EXPECT_EQ(json().at("specification").at("training_sha256")[0], sha256("one").hex());
 }
 

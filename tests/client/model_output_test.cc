@@ -35,7 +35,7 @@ class ModelOutputTest : public testing::Test {
     specification_.rounds()->rule.schedule = ml::Schedule::kCosine;
     specification_.rounds()->rule.seed = 9;
     specification_.rounds()->rule.standardization = {{0.1, -2}, {1e-300, 3}};
-    specification_.rounds()->server = {ml::ServerOptimizer::kAdam, 0.01, 0.9};
+    specification_.rounds()->server = {ml::ServerOptimizer::kMomentum, 0.01, 0.9};
     specification_.rounds()->rounds = 7;
     specification_.shards = {{sha256("one"), 1}, {sha256("two"), 1}};
     state_.summary.round = 2;
@@ -50,8 +50,8 @@ class ModelOutputTest : public testing::Test {
 
   void write_model(const std::string& file) const {
     const std::vector<job::RoundReport> reports = {
-        {.round = 1, .validation_error = 0.25, .tasks = {}, .missing = {}},
-        {.round = 2, .validation_error = 0.5, .tasks = {}, .missing = {}}};
+        {.round = 1, .validation_error = 0.25, .tasks = {}},
+        {.round = 2, .validation_error = 0.5, .tasks = {}}};
     const job::TrainingOutputs outputs(
         "j", {std::make_shared<JobSpecification>(specification_), {}}, state_, reports);
     exchange::write_model_file(file, job::unevaluated_model(outputs, loader_of({weights_})));
@@ -77,7 +77,7 @@ TEST_F(ModelOutputTest, RecordsTrainingMetadata) {
       {"round", "2"},
       {"hyperparameters",
        "optimizer momentum, eta 0.1, steps-per-round 5, batch-size 16, momentum 0.9, "
-       "weight-decay 0, label-smoothing 0.1, schedule cosine, server-optimizer adam, "
+       "weight-decay 0, label-smoothing 0.1, schedule cosine, server-optimizer momentum, "
        "server-eta 0.01, server-momentum 0.9, rounds 7, early-stop 0"},
       {"seed", "9"},
       {"data_sha256", sha256(sha256("one").hex() + sha256("two").hex()).hex()},

@@ -324,14 +324,13 @@ TEST_F(PredictionJobTest, ListShowAndFollowReportRowCounts) {
   summary.kind = "prediction";
   summary.state = wire::JobState::PENDING;
   summary.weight = 1;
-  summary.exact = true;
   summary.work_unit = "rows";
   summary.work_done = summary.work_total = 3;
   summary.__set_prediction(link_.details.status.prediction);
   link_.summaries = {summary};
   EXPECT_EQ(run({"job", "list"}), 0);
   EXPECT_NE(out_.str().find("j    prediction  pending         0       1   3/3      0  "
-                            "accuracy 0.6667  yes    letters@3"),
+                            "accuracy 0.6667  letters@3"),
             std::string::npos)
       << out_.str();
   EXPECT_EQ(run({"job", "list", "--format", "json"}), 0);

@@ -17,7 +17,6 @@ FollowedJob reported_job(wire::JobState::type state) {
   job.status.state = state;
   job.status.rounds = 2;
   job.status.shards = 1;
-  job.status.exact = true;
   job.status.reason = "a_reason";
   job.status.message = "a message";
   wire::NodeReport& node = job.status.nodes.emplace_back();
@@ -145,33 +144,6 @@ TEST(Report, TimingCsvHasRowPerRoundAndTask) {
       "row,round,shard,node,seconds,transfer,compute,wait,aggregate,validate,epochs,loss,attempts\n"
       "round,1,,,0.250000,1.000000,2.000000,3.000000,0.100000,0.200000,,,\n"
       "task,1,1,h:1,6.000000,1.000000,2.000000,3.000000,,,4,5.000000,6\n");
-}
-
-TEST(Report, ReportsSkippedShards) {
-  FollowedJob job = stopped_early();
-  job.status.best_round = 0;
-  job.status.__isset.best_round = false;
-  job.status.exact = false;
-  job.rounds.back().missing_shards = {1, 5};
-  std::ostringstream text;
-  write_result(text, job, Format::kText);
-  EXPECT_EQ(text.str(),
-            "final validation error: 0.750000\nnot exact: 1 of 2 rounds skipped shards, "
-            "starting with round 2, which skipped 1, 5\n");
-  std::ostringstream out;
-  write_result(out, job, Format::kJson);
-  const nlohmann::json result = nlohmann::json::parse(out.str());
-  EXPECT_EQ(result.at("exact"), false);
-  EXPECT_EQ(result.at("incomplete_rounds"),
-            nlohmann::json::array({{{"round", 2}, {"missing_shards", {1, 5}}}}));
-}
-
-TEST(Report, AnExactJobHasNoIncompleteRounds) {
-  std::ostringstream out;
-  write_result(out, reported_job(wire::JobState::SUCCEEDED), Format::kJson);
-  const nlohmann::json result = nlohmann::json::parse(out.str());
-  EXPECT_EQ(result.at("exact"), true);
-  EXPECT_FALSE(result.contains("incomplete_rounds"));
 }
 
 TEST(Report, TimingCsvQuotesNodeNames) {

@@ -137,9 +137,8 @@ TEST(Request, DefaultsDependOnTheServerOptimizer) {
   const ml::ServerRule momentum = read(positional_args({"--server-optimizer", "momentum"})).server;
   EXPECT_EQ(momentum.learning_rate, 1);
   EXPECT_EQ(momentum.momentum, 0.9);
-  const ml::ServerRule adam = read(positional_args({"--server-optimizer", "adam"})).server;
-  EXPECT_EQ(adam.learning_rate, 0.01);
-  EXPECT_EQ(adam.momentum, 0.9);
+  EXPECT_EQ(parse_error(positional_args({"--server-optimizer", "adam"})),
+            "--server-optimizer: 'adam' is not average or momentum");
   EXPECT_EQ(read(positional_args({"--server-learning-rate", "0.5"})).server.learning_rate, 0.5);
 }
 
@@ -333,35 +332,6 @@ TEST(Request, JobSubmitTrainMatchesThePositionalForm) {
             "job submit: a job type is required: train or predict; see gradmill job submit --help");
   EXPECT_EQ(parse_error({"job", "submit", "train", "--coordinator", "h:1"}),
             "--data is required; see gradmill job submit train --help");
-}
-
-TEST(Request, AQuorumIsAShardCountOrAFraction) {
-  const TrainRequest count = read(positional_args({"--quorum", "9", "--round-deadline", "250ms"}));
-  EXPECT_EQ(count.quorum->shards, 9U);
-  EXPECT_EQ(count.round_deadline.count(), 250);
-  const TrainRequest share =
-      read(submit_args({"--strategy=rounds", "--quorum=0.8", "--round-deadline=2s"}));
-  EXPECT_EQ(share.quorum->shards, 0U);
-  EXPECT_EQ(share.quorum->share, 0.8);
-  EXPECT_EQ(read(positional_args({"--quorum", "1.0", "--round-deadline", "1s"})).quorum->share,
-            1.0);
-  EXPECT_FALSE(read(positional_args()).quorum.has_value());
-  EXPECT_EQ(parse_error(positional_args({"--quorum", "9"})),
-            "--quorum: has no effect alone; add --round-deadline");
-  EXPECT_EQ(parse_error(positional_args({"--round-deadline", "9s"})),
-            "--round-deadline: has no effect alone; add --quorum");
-  for (const char* const wrong : {"0", "-1", "0.0", "1.5", "nan", "x", "50001", "80%"}) {
-    EXPECT_EQ(
-        parse_error(positional_args({"--quorum", wrong, "--round-deadline", "1s"})),
-        std::string("--quorum: '") + wrong + "' is not a shard count or a fraction such as 0.8");
-  }
-  for (const char* const wrong : {"0ms", "10081min", "5", "-1s"}) {
-    const std::string refused =
-        parse_error(positional_args({"--quorum", "1", "--round-deadline", wrong}));
-    EXPECT_EQ(refused.rfind(std::string("--round-deadline: '") + wrong + "' is not a duration", 0),
-              0U)
-        << refused;
-  }
 }
 
 TEST(Request, ReconnectTimeoutDefaultsToOneMinute) {

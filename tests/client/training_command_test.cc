@@ -72,7 +72,6 @@ class TrainingCommandTest : public testing::Test {
       report.round = round;
       report.__set_validation_error(1.0 / (round + 1));
     }
-    status.exact = true;
     status.reason = state == wire::JobState::SUCCEEDED ? "succeeded" : "diverged";
     status.message = "the end";
     status.__set_parameters_sha256(wire::to_wire(weights_.ref.digest));
@@ -316,24 +315,6 @@ TEST_F(TrainingCommandTest, WithoutWaitTheJobIsOnlySubmitted) {
   request_.format = Format::kJson;
   EXPECT_EQ(run(), 0);
   EXPECT_EQ(nlohmann::json::parse(out_.str()).at("job_id"), "j");
-}
-
-TEST_F(TrainingCommandTest, ConvertsQuorumToShardCount) {
-  request_.round_deadline = std::chrono::milliseconds(250);
-  for (const auto& [quorum, shards] : {std::pair(engine::Quorum{.shards = 1}, 1U),
-                                       std::pair(engine::Quorum{.shards = 2}, 2U),
-                                       std::pair(engine::Quorum{.share = 0.5}, 1U),
-                                       std::pair(engine::Quorum{.share = 0.51}, 2U),
-                                       std::pair(engine::Quorum{.share = 1}, 2U),
-                                       std::pair(engine::Quorum{.share = 1e-12}, 1U)}) {
-    request_.quorum = quorum;
-    EXPECT_EQ(run(), 0);
-    EXPECT_EQ(link_.specification.rounds()->quorum, shards) << quorum.share;
-    EXPECT_EQ(link_.specification.rounds()->round_deadline.count(), 250);
-  }
-  link_.submits = 0;
-  request_.quorum = engine::Quorum{.shards = 3};
-  EXPECT_EQ(refusal(), "--quorum: 3 is more than the 2 training shards");
 }
 
 TEST_F(TrainingCommandTest, RejectsReservedJobIds) {

@@ -107,10 +107,8 @@ JobSpecification full_specification() {
   job.rounds()->rule.schedule = ml::Schedule::kOneCycle;
   job.rounds()->rule.standardization = {.mean = {0.5}, .deviation = {2}};
   job.rounds()->server = {
-      .optimizer = ml::ServerOptimizer::kAdam, .learning_rate = 0.01, .momentum = 0.9};
+      .optimizer = ml::ServerOptimizer::kMomentum, .learning_rate = 0.01, .momentum = 0.9};
   job.rounds()->early_stop = 1;
-  job.rounds()->quorum = 1;
-  job.rounds()->round_deadline = std::chrono::milliseconds(1);
   job.training().initial_weights = full_weights().ref;
   return job;
 }

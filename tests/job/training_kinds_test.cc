@@ -73,18 +73,16 @@ TEST_F(Rounds, AveragesByRowCountAndReportsInShardOrder) {
 }
 
 TEST_F(Rounds, RestoresTheServerOptimizer) {
-  for (const auto optimizer : {ml::ServerOptimizer::kMomentum, ml::ServerOptimizer::kAdam}) {
-    plan.server = {optimizer, 1, 0.5};
-    run_with_restarts(3);
-    const std::string delta = network_of(1);
-    const std::vector<ml::WeightedDelta> deltas = {{delta, 1}};
-    std::string expected = network_of(0);
-    ml::ServerState state;
-    for (std::uint32_t round = 1; round <= 3; ++round) {
-      expected = ml::server_step(expected, deltas, plan.rule.precision, plan.server, round, state);
-    }
-    EXPECT_EQ(outputs.at(kWeightsOutput), expected);
+  plan.server = {ml::ServerOptimizer::kMomentum, 1, 0.5};
+  run_with_restarts(3);
+  const std::string delta = network_of(1);
+  const std::vector<ml::WeightedDelta> deltas = {{delta, 1}};
+  std::string expected = network_of(0);
+  ml::ServerState state;
+  for (std::uint32_t round = 1; round <= 3; ++round) {
+    expected = ml::server_step(expected, deltas, plan.rule.precision, plan.server, state);
   }
+  EXPECT_EQ(outputs.at(kWeightsOutput), expected);
 }
 
 TEST_F(Rounds, StopsEarlyAndKeepsTheFirstBestRound) {
@@ -149,21 +147,6 @@ TEST_F(Rounds, WaitsForASlowStore) {
   EXPECT_TRUE(tasks.empty());
   settle();
   EXPECT_THAT(tasks, ElementsAre(Key(TaskKey{3, 0})));
-}
-
-TEST_F(Rounds, AQuorumEndsTheRoundAtItsDeadline) {
-  plan.quorum = 1;
-  plan.round_deadline = 1s;
-  start(1, {1, 1});
-  finish({1, 1}, network_of(5));
-  EXPECT_TRUE(computations.empty());
-  now = timer.value();
-  send(TimerExpired{});
-  EXPECT_TRUE(tasks.empty());
-  settle();
-  EXPECT_THAT(reports.at(0).missing, ElementsAre(0));
-  EXPECT_FALSE(durable.summary.exact);
-  EXPECT_EQ(outputs.at(kWeightsOutput), network_of(5));
 }
 
 TEST_F(Rounds, RejectsInvalidDeltas) {

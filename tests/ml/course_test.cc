@@ -64,7 +64,7 @@ Outcome train(const Run& run) {
       deltas.push_back({result.delta, 1500});
     }
     outcome.parameters =
-        server_step(outcome.parameters, deltas, rule.precision, ServerRule{}, round, state);
+        server_step(outcome.parameters, deltas, rule.precision, ServerRule{}, state);
     const double errors =
         errors_of(Evaluator(rule, outcome.parameters, 1).evaluate(validation_samples));
     outcome.errors.push_back(errors / validation.rows);

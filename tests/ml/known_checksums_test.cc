@@ -35,7 +35,7 @@ class KnownChecksums : public testing::Test {
     const WeightedDelta delta = {trained.delta, shard.rows};
     ServerState state;
     const std::string weights = server_step(
-        start, {&delta, 1}, rule.precision, {ServerOptimizer::kAdam, 0.01, 0.9}, 1, state);
+        start, {&delta, 1}, rule.precision, {ServerOptimizer::kMomentum, 0.01, 0.9}, state);
 
     Predictor predictor(prepared_mlp(rule, weights));
     std::vector<std::uint16_t> classes(shard.rows);
@@ -103,7 +103,7 @@ TYPED_TEST(KnownChecksums, TrainToAKnownChecksumOnFullBatches) {
     this->rule.activation = activation;
     this->train_and_predict();
   }
-  this->expect_checksum(14693209052593119675U, 13717247239511014677U);
+  this->expect_checksum(13881291390143969172U, 10617198923739409168U);
 }
 
 TYPED_TEST(KnownChecksums, TrainToAKnownChecksumOnMiniBatches) {
@@ -116,7 +116,7 @@ TYPED_TEST(KnownChecksums, TrainToAKnownChecksumOnMiniBatches) {
     this->rule.optimizer = optimizer;
     this->train_and_predict();
   }
-  this->expect_checksum(9343193028351792472U, 18069020813434714884U);
+  this->expect_checksum(15179856758364426269U, 16547325734299985170U);
 }
 
 TYPED_TEST(KnownChecksums, TrainToAKnownChecksumWithEachOutputActivation) {

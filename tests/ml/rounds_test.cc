@@ -44,7 +44,7 @@ class RoundsTest : public testing::Test {
       const TrainingResult result =
           train_shard(rule_, samples, parameters, {round, rounds, 0}, 1, {});
       const std::vector<WeightedDelta> deltas = {{result.delta, shard_.rows}};
-      parameters = server_step(parameters, deltas, rule_.precision, {}, round, state);
+      parameters = server_step(parameters, deltas, rule_.precision, {}, state);
     }
     return parameters;
   }

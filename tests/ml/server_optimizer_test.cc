@@ -47,7 +47,7 @@ class Server {
       deltas.push_back({bytes[k], parts[k].rows});
     }
     weights_ = parameters_from<T>(
-        server_step(bytes_from<T>(weights_), deltas, kPrecisionOf<T>, rule_, ++round_, state_));
+        server_step(bytes_from<T>(weights_), deltas, kPrecisionOf<T>, rule_, state_));
     return weights_;
   }
   const ServerState& state() const { return state_; }
@@ -55,7 +55,6 @@ class Server {
  private:
   std::vector<T> weights_;
   ServerRule rule_;
-  std::uint32_t round_ = 0;
   ServerState state_;
 };
 
@@ -64,13 +63,9 @@ template <class T>
 class ReferenceServer {
  public:
   ReferenceServer(std::vector<T> weights, const ServerRule& rule)
-      : weights_(std::move(weights)),
-        rule_(rule),
-        first_(weights_.size()),
-        second_(weights_.size()) {}
+      : weights_(std::move(weights)), rule_(rule), velocity_(weights_.size()) {}
 
   const std::vector<T>& step(const std::vector<Part<T>>& parts) {
-    ++round_;
     for (std::size_t k = 0; k < weights_.size(); ++k) {
       long double sum = 0;
       long double rows = 0;
@@ -85,25 +80,14 @@ class ReferenceServer {
 
  private:
   long double direction(std::size_t k, long double delta) {
-    const long double beta = rule_.momentum;
-    if (rule_.optimizer == ServerOptimizer::kAverage) {
-      return delta;
-    }
-    if (rule_.optimizer == ServerOptimizer::kMomentum) {
-      return first_[k] = beta * first_[k] + delta;
-    }
-    first_[k] = beta * first_[k] + (1 - beta) * delta;
-    second_[k] = 0.99L * second_[k] + 0.01L * delta * delta;
-    const long double mean = first_[k] / (1 - std::pow(beta, round_));
-    const long double square = second_[k] / (1 - std::pow(0.99L, round_));
-    return mean / (std::sqrt(square) + 1e-3L);
+    return rule_.optimizer == ServerOptimizer::kAverage
+               ? delta
+               : velocity_[k] = rule_.momentum * velocity_[k] + delta;
   }
 
   std::vector<T> weights_;
   ServerRule rule_;
-  std::vector<long double> first_;
-  std::vector<long double> second_;
-  int round_ = 0;
+  std::vector<long double> velocity_;
 };
 
 template <class T>
@@ -192,9 +176,7 @@ TYPED_TEST(ServerStepTest, MatchesTheReferenceOverManyRounds) {
   for (const ServerRule& rule : {ServerRule{ServerOptimizer::kAverage, 1, 0},
                                  ServerRule{ServerOptimizer::kAverage, 0.7, 0},
                                  ServerRule{ServerOptimizer::kMomentum, 0.7, 0.7},
-                                 ServerRule{ServerOptimizer::kMomentum, 1, 0.99},
-                                 ServerRule{ServerOptimizer::kAdam, 0.03, 0.9},
-                                 ServerRule{ServerOptimizer::kAdam, 0.1, 0}}) {
+                                 ServerRule{ServerOptimizer::kMomentum, 1, 0.99}}) {
     const auto weights = random_values<TypeParam>(5000, 7);
     Server<TypeParam> server(weights, rule);
     ReferenceServer<TypeParam> reference(weights, rule);
@@ -227,21 +209,6 @@ TYPED_TEST(ServerStepTest, MomentumAccumulates) {
   EXPECT_THAT(server.step({{{-3}}}), ElementsAre(20));  // v = 0
 }
 
-// In the first round, the bias-corrected moments are delta and delta^2 for any beta1.
-TYPED_TEST(ServerStepTest, AdamsFirstStepHasAClosedForm) {
-  const std::vector<TypeParam> deltas = {0, 1e-3F, -1e-3F, 0.5, -200};
-  for (const double beta : {0.0, 0.5, 0.9, 0.99}) {
-    Server<TypeParam> server(std::vector<TypeParam>(deltas.size(), 0),
-                             {ServerOptimizer::kAdam, 0.25, beta});
-    const std::vector<TypeParam>& actual = server.step({{deltas, 3}});
-    for (std::size_t k = 0; k < deltas.size(); ++k) {
-      const double delta = deltas[k];
-      const double expected = 0.25 * delta / (std::abs(delta) + 1e-3);
-      EXPECT_NEAR(actual[k], expected, 1e-6 * std::abs(expected)) << k;
-    }
-  }
-}
-
 // A million elements need several calls to advance().
 TYPED_TEST(ServerStepTest, ElementsAreIndependent) {
   constexpr std::size_t kSize = 1'000'000;
@@ -252,8 +219,7 @@ TYPED_TEST(ServerStepTest, ElementsAreIndependent) {
     weights.push_back(static_cast<TypeParam>(k % 1013) / 7);
     delta.push_back(static_cast<TypeParam>(k % 997) / 1000);
   }
-  for (const ServerOptimizer optimizer :
-       {ServerOptimizer::kAverage, ServerOptimizer::kMomentum, ServerOptimizer::kAdam}) {
+  for (const ServerOptimizer optimizer : {ServerOptimizer::kAverage, ServerOptimizer::kMomentum}) {
     const ServerRule rule = {optimizer, 0.5, optimizer == ServerOptimizer::kAverage ? 0 : 0.9};
     Server<TypeParam> whole(weights, rule);
     Server<TypeParam> first({weights.begin(), weights.begin() + kFirst}, rule);
@@ -277,26 +243,22 @@ TYPED_TEST(ServerStepTest, KeepsOnlyTheStateItsRuleNeeds) {
     server.step({{{1, 1, 1}}});
     return server.state();
   };
-  EXPECT_TRUE(state_after(ServerOptimizer::kAverage).first.empty());
-  EXPECT_EQ(state_after(ServerOptimizer::kMomentum).first.size(), 3U);
-  EXPECT_TRUE(state_after(ServerOptimizer::kMomentum).second.empty());
-  EXPECT_EQ(state_after(ServerOptimizer::kAdam).second.size(), 3U);
+  EXPECT_TRUE(state_after(ServerOptimizer::kAverage).velocity.empty());
+  EXPECT_EQ(state_after(ServerOptimizer::kMomentum).velocity.size(), 3U);
 }
 
 TEST(ServerStepDeathTest, AbortsOnInconsistentArguments) {
   const auto apply = [](std::string_view weights,
                         const std::vector<WeightedDelta>& deltas,
-                        ServerState state = {},
-                        std::uint32_t round = 1) {
+                        ServerState state = {}) {
     const ServerRule rule = {ServerOptimizer::kMomentum, 1, 0.5};
-    static_cast<void>(server_step(weights, deltas, Precision::kFloat, rule, round, state));
+    static_cast<void>(server_step(weights, deltas, Precision::kFloat, rule, state));
   };
   EXPECT_DEATH(apply("12345678", {}), "gradmill: internal error:");
   EXPECT_DEATH(apply("12345678", {{"1234", 1}}), "gradmill: internal error:");
   EXPECT_DEATH(apply("12345678", {{"12345678", 0}}), "gradmill: internal error:");
   EXPECT_DEATH(apply("123456", {{"123456", 1}}), "gradmill: internal error:");
-  EXPECT_DEATH(apply("12345678", {{"12345678", 1}}, {{0}, {}}), "gradmill: internal error:");
-  EXPECT_DEATH(apply("12345678", {{"12345678", 1}}, {}, 0), "gradmill: internal error:");
+  EXPECT_DEATH(apply("12345678", {{"12345678", 1}}, {{0}}), "gradmill: internal error:");
 }
 
 template <class T>

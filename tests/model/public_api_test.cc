@@ -152,7 +152,7 @@ TEST_F(PublicApi, RejectsInvalidOptions) {
       {"validation data has no rows", {.validation = Dataset()}},
       {"'lr' is not a training option", {.values = {{"lr", "1"}}}},
       {"read from files", {.values = {{"delimiter", ";"}}}},
-      {"on a cluster", {.values = {{"rounds", "2"}, {"quorum", "1"}, {"round_deadline", "1s"}}}}};
+      {"was withdrawn", {.values = {{"rounds", "2"}, {"quorum", "1"}}}}};
   for (const auto& invalid : cases) {
     EXPECT_THAT([&] { return train(data_, invalid.second); }, throws_error(invalid.first));
   }

@@ -78,7 +78,7 @@ TEST(JobDigest, ChangesWithEachField) {
        }},
       {"early stop", [](auto& job) { job.rounds()->early_stop = 1; }},
       {"server optimizer",
-       [](auto& job) { job.rounds()->server.optimizer = ml::ServerOptimizer::kAdam; }},
+       [](auto& job) { job.rounds()->server.optimizer = ml::ServerOptimizer::kMomentum; }},
       {"server eta", [](auto& job) { job.rounds()->server.learning_rate = 0.5; }},
       {"min loss change", [](auto& job) { job.rounds()->rule.min_loss_change = 0; }},
       {"seed", [](auto& job) { job.rounds()->rule.seed = 2; }},
@@ -116,8 +116,6 @@ TEST(JobDigest, ChangesWithEachMiniBatchSetting) {
       {"one-cycle", [](auto& job) { job.rounds()->rule.schedule = ml::Schedule::kOneCycle; }},
       {"a mean", [](auto& job) { job.rounds()->rule.standardization.mean[15] = 7; }},
       {"a deviation", [](auto& job) { job.rounds()->rule.standardization.deviation[0] = 0.2; }},
-      {"server adam",
-       [](auto& job) { job.rounds()->server.optimizer = ml::ServerOptimizer::kAdam; }},
       {"server momentum", [](auto& job) { job.rounds()->server.momentum = 0.6; }},
   };
   std::set<Digest> seen = {job_digest(letters_by_batches())};
@@ -193,16 +191,6 @@ TEST(JobDigest, DoesNotChangeWithTheRoundsBetweenValidations) {
   JobSpecification job = letters();
   job.rounds()->validate_every = 3;
   EXPECT_EQ(job_digest(job), job_digest(letters()));
-}
-
-TEST(JobDigest, CoversTheQuorumAndItsDeadline) {
-  JobSpecification job = letters();
-  job.rounds()->quorum = 2;
-  job.rounds()->round_deadline = std::chrono::milliseconds(1500);
-  EXPECT_NE(job_digest(job), job_digest(letters()));
-  const Digest digest = job_digest(job);
-  job.rounds()->round_deadline = std::chrono::milliseconds(1501);
-  EXPECT_NE(job_digest(job), digest);
 }
 
 TEST(JobDigest, CoversAPredictionJobsModelAndRows) {

@@ -22,10 +22,7 @@ Workload random_rounds_job(Random& random, const std::string& id) {
   plan.validate_every = random.between(1U, 2U);
   plan.keep_best = random.chance(0.3);
   plan.early_stop = random.chance(0.3) ? random.between(1U, 3U) : 0;
-  if (random.chance(0.3)) {
-    plan.quorum = random.between(1U, shards - 1);
-    plan.round_deadline = 1ms * random.between(100U, 1500U);
-  } else if (random.chance(0.1)) {
+  if (random.chance(0.1)) {
     job.diverges = TaskKey{random.between(1U, rounds), random.between(0U, shards - 1)};
   }
   return job;

@@ -72,7 +72,7 @@ void Oracle::check(const job::Commit& commit) {
   }
   const job::Summary& summary = commit.summary;
   require(summary.round == expected_.round && summary.best_round == expected_.best_round &&
-              summary.exact == expected_.exact && summary.rows_done == expected_.rows_done &&
+              summary.rows_done == expected_.rows_done &&
               summary.items_done == expected_.items_done &&
               summary.misclassified == expected_.misclassified,
           "correct_summary",
@@ -131,7 +131,6 @@ void Oracle::check_range(std::uint64_t first_row, const Blob& output) {
 
 void Oracle::check_round(const job::RoundReport& report) {
   const RoundsPlan& plan = *job_.specification.rounds();
-  expected_.exact = expected_.exact && report.missing.empty();
   aggregate(report);
   const auto rank = validation_of(weights_).rank();
   if (plan.takes_best_round() && plan.validates(report.round) && rank < best_rank_) {
@@ -148,14 +147,10 @@ void Oracle::aggregate(const job::RoundReport& report) {
   std::vector<std::string> outputs(job_.shard_rows.size());
   std::vector<ml::WeightedDelta> deltas;
   for (std::uint32_t shard = 0; shard < outputs.size(); ++shard) {
-    if (!std::binary_search(report.missing.begin(), report.missing.end(), shard)) {
-      outputs[shard] = training_output(job_, {report.round, shard}, weights_);
-      deltas.push_back({outputs[shard], job_.shard_rows[shard]});
-    }
+    outputs[shard] = training_output(job_, {report.round, shard}, weights_);
+    deltas.push_back({outputs[shard], job_.shard_rows[shard]});
   }
-  require(deltas.size() >= (plan.quorum > 0 ? plan.quorum : outputs.size()), "quorum", job_.id);
-  weights_ =
-      ml::server_step(weights_, deltas, plan.rule.precision, plan.server, report.round, server_);
+  weights_ = ml::server_step(weights_, deltas, plan.rule.precision, plan.server, server_);
 }
 
 void Oracle::plan_fits() {

@@ -45,7 +45,7 @@ Workload rounds_job(std::string id,
   Workload job = {std::move(id), task_time};
   RoundsPlan plan;
   plan.rounds = rounds;
-  plan.server = {ml::ServerOptimizer::kAdam, 0.1, 0.9};
+  plan.server = {ml::ServerOptimizer::kMomentum, 0.1, 0.9};
   plan.rule.topology.units = {4, 4};
   job.weights = make_blob(random_floats(checksum(job.id), ml::weight_bytes(plan.rule)));
   plan.initial_weights = job.weights.ref;

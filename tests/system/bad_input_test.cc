@@ -108,7 +108,7 @@ TEST(BadInput, ClientRecipes) {
   expect_refused("client", with("24", {"--batch-size", "16"}), "--batch-size: applies only to");
   expect_refused("client",
                  with("24", {"--server-momentum", "0.9"}),
-                 "--server-momentum: applies only to server optimisers with momentum");
+                 "--server-momentum: applies only to the server optimiser momentum");
   std::string deep = "1";
   for (int layer = 1; layer < 64; ++layer) {
     deep += ",1";

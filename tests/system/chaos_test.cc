@@ -21,7 +21,7 @@ constexpr int kBlows = 7;
 std::vector<std::string> job_under_fire() {
   std::vector<std::string> words = many_rounds();
   words[1] = "120";
-  return with(words, {"--server-optimizer", "adam", "--server-eta", "0.01"});
+  return with(words, {"--server-optimizer", "momentum", "--server-eta", "0.5"});
 }
 
 /// The hash of a run without faults.
@@ -30,7 +30,7 @@ constexpr const char* kHashUnderFire =
     "dbe1a47528ab95930dc3d2358d7d60a4f9faa5e6b5430d467d7d9c7d36ba50af";
 #else
 constexpr const char* kHashUnderFire =
-    "6419bbe0ff5047a1c8fe7afb0c752d4de1107a30838af9641a0c49e685dcdbb3";
+    "190347b8456b4ff5ac1abbd6c6e921e782c3dc0ddecebeef11330edb67b47c66";
 #endif
 
 Cluster::Options quick_to_judge() {

@@ -1,4 +1,4 @@
-// Slow nodes cause speculative copies, or are skipped under --quorum.
+// Slow nodes cause speculative copies.
 
 #include <gtest/gtest.h>
 
@@ -35,32 +35,6 @@ TEST(Stragglers, GetSpeculativeCopiesWithoutChangingTheResult) {
     copies += node.at("speculative_attempts").get<std::uint64_t>();
   }
   EXPECT_GT(copies, 0U);
-}
-
-TEST(Quorum, LateRoundSkipsAndReportsSlowShards) {
-  const Cluster cluster(with_a_slow_node(1));
-  const auto start = Clock::now();
-  const Ended result = cluster.train(
-      with(two_rounds(), {"--quorum", "5", "--round-deadline", "500ms", "--id", "late"}));
-  EXPECT_LT(Clock::now() - start, seconds(8));
-  ASSERT_EQ(result.code, 0) << result.err;
-  const nlohmann::json parsed = nlohmann::json::parse(result.out);
-  EXPECT_EQ(parsed.at("exact"), false);
-  ASSERT_FALSE(parsed.at("incomplete_rounds").empty());
-  const nlohmann::json& first = parsed.at("incomplete_rounds")[0];
-  EXPECT_EQ(first.at("round"), 1);
-  EXPECT_FALSE(first.at("missing_shards").empty());
-  EXPECT_EQ(cluster.ask({"job", "show", "late"}).at("exact"), false);
-  EXPECT_EQ(cluster.ask({"job", "list"})[0].at("exact"), false);
-}
-
-TEST(Quorum, ARoundThatIsInTimeIsExact) {
-  const std::string undisturbed = hash_of(Cluster().train(two_rounds()));
-  const Cluster cluster;
-  const Ended result =
-      cluster.train(with(two_rounds(), {"--quorum", "0.5", "--round-deadline", "1min"}));
-  EXPECT_EQ(hash_of(result), undisturbed);
-  EXPECT_EQ(nlohmann::json::parse(result.out).at("exact"), true);
 }
 
 }  // namespace

@@ -131,7 +131,7 @@ TEST(SameBits, ForAdamInBatchesAndForAPreset) {
        "--batch-size",
        "16",
        "--server-optimizer",
-       "adam",
+       "momentum",
        "--standardize"},
       {data, "--preset", "fast", "--rounds", "6", "--hidden", "64,32"},
       {data, "--preset", "fast", "--rounds", "6", "--hidden", "64,32", "--dropout", "0.2"}};

@@ -39,12 +39,10 @@ JobSpecification specification() {
                         .min_loss_change = 0.3,
                         .seed = 11,
                         .standardization = {{0.1, -1e-310}, {0.3, 5e300}}};
-  job.rounds()->server = {ml::ServerOptimizer::kAdam, 0.01, 0.9};
+  job.rounds()->server = {ml::ServerOptimizer::kMomentum, 0.01, 0.9};
   job.rounds()->rounds = 24;
   job.rounds()->early_stop = 6;
   job.rounds()->validate_every = 4;
-  job.rounds()->quorum = 1;
-  job.rounds()->round_deadline = std::chrono::milliseconds(1500);
   job.shards = {{sha256("one"), 1}, {sha256("two"), 2}};
   job.training().validation = {{sha256("three"), 3}};
   job.training().initial_weights =
@@ -76,8 +74,6 @@ void expect_equal(const JobSpecification& a, const JobSpecification& b) {
   EXPECT_EQ(a.rounds()->server.momentum, b.rounds()->server.momentum);
   EXPECT_EQ(a.rounds()->early_stop, b.rounds()->early_stop);
   EXPECT_EQ(a.rounds()->validate_every, b.rounds()->validate_every);
-  EXPECT_EQ(a.rounds()->quorum, b.rounds()->quorum);
-  EXPECT_EQ(a.rounds()->round_deadline, b.rounds()->round_deadline);
   EXPECT_EQ(a.blobs(), b.blobs());
 }
 
@@ -123,10 +119,7 @@ TEST(JobConvert, RejectsMalformedSpecifications) {
   expect_rejections(specification(),
                     {{"/shards/0/0", R"("short")", "invalid digest"},
                      {"/rounds/rounds", "-1", "invalid integer"},
-                     {"/rounds/quorum", "4294967296", "invalid integer"},
                      {"/rounds/early_stop", "1.5", "invalid integer"},
-                     {"/rounds/round_deadline_ms", "-1", "round-deadline"},
-                     {"/rounds/round_deadline_ms", "9223372036854775807", "round-deadline"},
                      {"/rounds/server_optimizer", R"("sgd")", "invalid name"},
                      {"/rounds/server_momentum", "1", "server-momentum"},
                      {"/rounds/network/learning_rate", R"("nan")", "learning-rate"},
@@ -163,11 +156,7 @@ TEST(JobConvert, EveryChoiceRoundTrips) {
     job.rounds()->rule.schedule = schedule;
     EXPECT_EQ(round_trip(job).rounds()->rule.schedule, schedule);
   }
-  for (const ml::ServerOptimizer optimizer :
-       {ml::ServerOptimizer::kMomentum, ml::ServerOptimizer::kAdam}) {
-    job.rounds()->server.optimizer = optimizer;
-    EXPECT_EQ(round_trip(job).rounds()->server.optimizer, optimizer);
-  }
+  EXPECT_EQ(round_trip(job).rounds()->server.optimizer, ml::ServerOptimizer::kMomentum);
   job.rounds()->rule = {
       .topology = {{2, 3}}, .learning_rate = 1, .epochs = 2, .standardization = {}};
   job.rounds()->server = {};

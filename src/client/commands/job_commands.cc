@@ -52,7 +52,6 @@ void show_output(Format format,
   shown.round = round.round;
   shown.validation_error = round.validation_error;
   shown.__isset.validation_error = round.__isset.validation_error;
-  shown.exact = job.status.exact;
   shown.parameters_sha256 = wire::to_wire(weights);
   write_json(console.out, wire::to_json(shown));
 }

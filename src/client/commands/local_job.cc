@@ -85,7 +85,6 @@ formats::ModelFile run_local_job(engine::TrainingJob job,
                                  FollowedJob& followed,
                                  const Console& console) {
   followed.status.state = wire::JobState::RUNNING;
-  followed.status.exact = true;
   followed.status.job_digest = wire::to_wire(job_digest(job.specification));
   Progress progress(console.err, console.columns);
   TimePoint next_redraw;

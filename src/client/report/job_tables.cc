@@ -171,7 +171,6 @@ Properties properties_of(const wire::JobStatus& job) {
     }
     add("time per epoch", job.__isset.seconds_per_epoch ? elapsed_text(job.seconds_per_epoch) : "");
     add("best round", job.__isset.best_round ? std::to_string(job.best_round) : "");
-    add("exact", yes_or_no(job.exact));
     if (job.__isset.parameters_sha256) {
       add("weights", wire::digest_from(job.parameters_sha256, "the weights").hex());
     }
@@ -259,7 +258,6 @@ Table table_of_jobs(const std::vector<wire::JobSummary>& jobs) {
                  {"SHARDS", Table::Align::kRight},
                  {"TASKS", Table::Align::kRight},
                  {"SCORE"},
-                 {"EXACT"},
                  {"MODEL"},
                  {"SUBMITTED"},
                  {"USER"},
@@ -271,7 +269,6 @@ Table table_of_jobs(const std::vector<wire::JobSummary>& jobs) {
   table.omit_if_too_wide({"ENDED",
                           "SHARDS",
                           "TASKS",
-                          "EXACT",
                           "WEIGHT",
                           "REASON",
                           "PRIORITY",
@@ -292,7 +289,6 @@ Table table_of_jobs(const std::vector<wire::JobSummary>& jobs) {
                predicts ? "" : std::to_string(job.shards),
                std::to_string(job.tasks),
                score_cell(job),
-               yes_or_no(job.exact),
                predicts ? model_text(job.prediction) : job.registered,
                time_or_empty(job.submitted),
                job.created_by,

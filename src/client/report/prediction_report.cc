@@ -31,7 +31,6 @@ ordered_json job_to_json(ordered_json job) {
                                              "fits",
                                              "best_round",
                                              "validation_error",
-                                             "exact",
                                              "parameters_sha256",
                                              "parameters_bytes",
                                              "seconds_per_epoch",

@@ -37,25 +37,6 @@ ordered_json error_to_json(const wire::RoundReport& round) {
 
 namespace {
 
-/// Summarises in one line which rounds were aggregated without all of their shards.
-std::string inexact_text(const FollowedJob& job) {
-  std::string first;
-  std::size_t count = 0;
-  for (const wire::RoundReport& round : job.rounds) {
-    if (round.missing_shards.empty()) {
-      continue;
-    }
-    if (++count == 1) {
-      first = ", starting with round " + std::to_string(round.round) + ", which skipped ";
-      for (std::size_t n = 0; n < round.missing_shards.size(); ++n) {
-        first += (n == 0 ? "" : ", ") + std::to_string(round.missing_shards[n]);
-      }
-    }
-  }
-  return "not exact: " + std::to_string(count) + " of " + std::to_string(job.rounds.size()) +
-         " rounds skipped shards" + first;
-}
-
 void add_round(ordered_json& to, const wire::RoundReport& round) {
   wire::RoundShown shown;
   shown.round = round.round;
@@ -63,12 +44,6 @@ void add_round(ordered_json& to, const wire::RoundReport& round) {
   shown.__isset.validation_error = round.__isset.validation_error;
   shown.seconds = round.seconds;
   to["rounds"].push_back(wire::to_json(shown));
-  if (!round.missing_shards.empty()) {
-    wire::IncompleteRound incomplete;
-    incomplete.round = round.round;
-    incomplete.missing_shards = round.missing_shards;
-    to["incomplete_rounds"].push_back(wire::to_json(incomplete));
-  }
 }
 
 /// Adds the final validation error and the per-round or per-member results.
@@ -154,9 +129,6 @@ void write_text_result(std::ostream& to, const FollowedJob& job) {
   }
   to << "final validation error: " << error_text(round->validation_error) << error_qualifier(job)
      << '\n';
-  if (!job.status.exact) {
-    to << inexact_text(job) << '\n';
-  }
   to << std::flush;
 }
 

@@ -132,12 +132,6 @@ void publish_round(ClusterState& state, JobEntry& job, RoundReport report) {
   if (report.validation_error) {
     event.message = "validation error " + number_text(*report.validation_error);
   }
-  if (!report.missing.empty()) {
-    event.warning = true;
-    event.reason = "incomplete";
-    event.message += fmt::format(
-        "{}without {} shards", event.message.empty() ? "" : ", ", report.missing.size());
-  }
   state.outbox.log(job.id, std::move(event));
   job.rounds.push_back(std::move(report));
 }

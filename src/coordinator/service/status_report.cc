@@ -55,7 +55,6 @@ Report report_job(const Job& job) {
   report.state = wire::to_wire(job.state);
   report.round = static_cast<std::int32_t>(summary.round);
   report.rounds = static_cast<std::int32_t>(summary.rounds);
-  report.exact = summary.exact;
   if (const PredictionPlan* const plan = job.definition.specification->prediction()) {
     report.__set_prediction(report_prediction(*plan, summary));
   }
@@ -138,9 +137,6 @@ wire::RoundReport report_round(const RoundReport& round) {
                  round.tasks.end(),
                  std::back_inserter(report.tasks),
                  report_task_of_round);
-  for (const std::uint32_t shard : round.missing) {
-    report.missing_shards.push_back(static_cast<std::int32_t>(shard) + 1);
-  }
   return report;
 }
 

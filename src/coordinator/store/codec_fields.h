@@ -89,7 +89,6 @@ void visit_fields(MaybeConst<Summary> auto& summary, const auto& field) {
   field("best_round", summary.best_round);
   field("validation_error", summary.validation_error);
   field("score", summary.score);
-  field("exact", summary.exact);
   field("rows", summary.rows);
   field("rows_done", summary.rows_done);
   field("wrong", summary.misclassified);
@@ -121,7 +120,6 @@ void visit_fields(MaybeConst<RoundReport> auto& report, const auto& field) {
   field("seconds", report.seconds);
   field("aggregate", report.aggregate);
   field("validate", report.validate);
-  field("missing", report.missing);
 }
 
 }  // namespace gradmill::job

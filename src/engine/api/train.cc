@@ -14,7 +14,6 @@ namespace {
 TrainResult train_in_process(engine::TrainingInput input,
                              const TrainOptions& options,
                              const RunOptions& run) {
-  engine::check_scope(options.values, engine::scope::kCluster, false);
   engine::LocalOptions local;
   local.threads = engine::thread_count(run);
   local.stop = run.stop;

@@ -18,21 +18,6 @@
 namespace gradmill::engine {
 namespace {
 
-std::uint32_t quorum_of(const Quorum& quorum, std::size_t shards) {
-  if (quorum.shards > shards) {
-    throw invalid_option("quorum",
-                         std::to_string(quorum.shards) + " is more than the " +
-                             std::to_string(shards) + " training shards");
-  }
-  if (quorum.shards > 0) {
-    return quorum.shards;
-  }
-  // In floating point, 0.07 * 100 is slightly above 7 and would round up to 8.
-  constexpr double kRounding = 1e-9;
-  const double least = std::ceil(quorum.share * static_cast<double>(shards) - kRounding);
-  return std::max(1U, static_cast<std::uint32_t>(least));
-}
-
 std::vector<float> shard_weights(const std::vector<double>& of_table, const model::Rows& rows) {
   std::vector<float> weights(of_table.empty() ? 0 : rows.size());
   for (std::size_t n = 0; n < weights.size(); ++n) {
@@ -114,10 +99,6 @@ class TableEncoding {
     if (options_.shards_by_file() && !options_.given.contains("min-loss-change") &&
         (!are_bytes || options_.standardize)) {
       plan_.network().min_loss_change = 0;
-    }
-    if (options_.quorum) {
-      job_.specification.rounds()->quorum = quorum_of(*options_.quorum, plan_.shards.size());
-      job_.specification.rounds()->round_deadline = options_.round_deadline;
     }
   }
 

@@ -79,9 +79,6 @@ class LocalTraining {
       schema = table::decode_schema(
           *load_(definition_.specification->training().table.schema.value()).bytes);
     } else {
-      if (RoundsPlan* const plan = specification.rounds()) {
-        plan->quorum = 0;  // One process has no stragglers to leave out.
-      }
       begin(define_planned_job(std::move(specification), load_));
     }
     options_.on_planned(*definition_.specification, schema);

@@ -22,7 +22,6 @@ inline constexpr OptionScope kFiles = {.description = "tables that are read from
                                        .is_listed = false};
 inline constexpr OptionScope kImages = {"images"};
 inline constexpr OptionScope kImageNetworks = {"fine-tuning and CNNs"};
-inline constexpr OptionScope kCluster = {"jobs on a cluster"};
 inline constexpr OptionScope kEnsemble = {"ensembles", "strategy", "ensemble"};
 inline constexpr OptionScope kRounds = {"training in rounds", "strategy", "rounds"};
 inline constexpr OptionScope kSplit = {
@@ -36,7 +35,7 @@ inline constexpr OptionScope kMiniBatch = {"mini-batch optimisers", "optimizer",
 inline constexpr OptionScope kMomentum = {"the optimiser momentum", "optimizer", "momentum"};
 inline constexpr OptionScope kAdam = {"the optimiser adam", "optimizer", "adam"};
 inline constexpr OptionScope kServerMomentum = {
-    "server optimisers with momentum", "server_optimizer", "momentum"};
+    "the server optimiser momentum", "server_optimizer", "momentum"};
 inline constexpr OptionScope kDropout = {"networks with dropout", "dropout", "0.1"};
 inline constexpr OptionScope kCompactRows = {"the default recipe without a backbone"};
 inline constexpr OptionScope kEmbeddings = {"networks that learn embeddings"};

@@ -79,16 +79,6 @@ void store_class_weights(Target to, Value value) {
   }
 }
 
-void store_quorum(Target to, Value value) {
-  if (const auto shards = integer_range(1, kShardsMax).parse(value.text())) {
-    to.quorum = Quorum{.shards = static_cast<std::uint32_t>(*shards)};
-  } else if (const auto share = kAboveZero.parse(value.text()); share && *share <= 1) {
-    to.quorum = Quorum{.share = *share};
-  } else {
-    value.reject("a shard count or a fraction such as 0.8");
-  }
-}
-
 /// Completes `row` with what the learner declares about its hyperparameter `key`.
 Option hyperparameter_row(std::string_view key, Option row = {}) {
   const ml::Hyperparameter& parameter = *ml::find_hyperparameter(key);
@@ -412,7 +402,7 @@ std::vector<Option> round_rows() {
        .type = OptionType::kNumber,
        .range = kAboveZero,
        .help = "learning rate of the server optimiser",
-       .default_text = "automatic; manual: 1, or 0.01 for adam",
+       .default_text = "automatic; manual: 1",
        .scopes = {&scope::kRounds},
        .aliases = {"server_eta"},
        .store = [](Target to, Value value) { to.server.learning_rate = value.number(); }},
@@ -437,20 +427,6 @@ std::vector<Option> round_rows() {
        .help = "stop after this many rounds without improvement, and keep the best round",
        .scopes = {&scope::kRounds},
        .store = [](Target to, Value value) { to.early_stop = value.integer(); }},
-      {.name = "quorum",
-       .type = OptionType::kNumber,
-       .range = kAboveZero,
-       .help = "shards needed to finish a round after its deadline: a count or a fraction",
-       .scopes = {&scope::kRounds, &scope::kCluster},
-       .needs = "round_deadline",
-       .store = store_quorum},
-      {.name = "round_deadline",
-       .type = OptionType::kDuration,
-       .range = {kRoundDeadlineMin.count(), kRoundDeadlineMax.count()},
-       .help = "time after which the quorum suffices",
-       .scopes = {&scope::kRounds, &scope::kCluster},
-       .needs = "quorum",
-       .store = [](Target to, Value value) { to.round_deadline = value.duration(); }},
   };
 }
 
@@ -540,10 +516,14 @@ const Option* find_option(std::string_view name) {
 }
 
 std::span<const WithdrawnOption> withdrawn_options() {
+  constexpr const char* kStragglers =
+      "omit it, because the coordinator copies the tasks of slow nodes to idle ones";
   static constexpr auto kAll = std::to_array<WithdrawnOption>({
       {"init_from",
        "train a new model on the old and the new rows, or use warm_start of MLPClassifier or "
        "MLPRegressor in Python"},
+      {"quorum", kStragglers},
+      {"round_deadline", kStragglers},
   });
   return kAll;
 }

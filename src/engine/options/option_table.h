@@ -35,7 +35,6 @@ struct Option {
   bool is_for_cnns = false;    ///< Whether fine-tuning and the small CNN accept the option.
   std::vector<const OptionScope*> scopes{};  ///< A job must be in all of them.
   std::string_view excludes{};               ///< An option that must not be given with this option.
-  std::string_view needs{};                  ///< An option that must be given with this option.
   std::vector<std::string> aliases{};        ///< Further names on the command line.
   /// Parses and stores a value. Throws Error(kInvalidInput).
   std::function<void(TrainingOptions&, const OptionValue&)> store{};

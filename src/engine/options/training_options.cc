@@ -42,9 +42,6 @@ TrainingOptions with_values(TrainingOptions options, const OptionValues& values)
     if (const std::string other(option->excludes); !other.empty() && values.contains(other)) {
       throw conflicting_options(name, other);
     }
-    if (const std::string other(option->needs); !other.empty() && !values.contains(other)) {
-      throw missing_option(name, "has no effect alone", {.option = other, .advice = "add {}"});
-    }
     if (option->group == kFileOptions) {
       options.reading.explicit_options.push_back(name);
     }

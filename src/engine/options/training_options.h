@@ -29,15 +29,6 @@ inline constexpr std::array<std::string_view, 3> kEffortNames = {"auto", "fast",
 enum class Strategy { kAuto, kEnsemble, kRounds };
 inline constexpr std::array<std::string_view, 3> kStrategyNames = {"auto", "ensemble", "rounds"};
 
-/// The minimum number of shard results needed to finish a round after its deadline has passed.
-struct Quorum {
-  /// The number of shard results needed to finish a training round, or 0 if given as a fraction.
-  std::uint32_t shards = 0;
-  /// The fraction of shards, in (0, 1], whose results are needed to finish a training round. The
-  /// resulting count is rounded up.
-  double share = 0;
-};
-
 /// Per-class weights in the training loss.
 struct ClassWeights {
   bool balanced = false;  ///< Gives every class the same total weight.
@@ -97,10 +88,6 @@ struct TrainingOptions {
   std::uint32_t rounds = 0;
   std::uint32_t validate_every = 1;  ///< Validation interval, in rounds.
   std::uint32_t early_stop = 0;      ///< Early-stopping patience, in rounds; 0 disables it.
-  /// How many shard results suffice to finish a training round after its deadline. If unset, every
-  /// round waits for all shards.
-  std::optional<Quorum> quorum;
-  std::chrono::milliseconds round_deadline{0};
   ml::ServerRule server;
   bool standardize = false;  ///< Whether features are scaled to zero mean and unit variance.
   /// Whether the learning rate comes from a preset rather than the user, and must therefore be

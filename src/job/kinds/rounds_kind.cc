@@ -22,7 +22,6 @@ struct FederatedAverage {
 
   ml::Precision precision = ml::Precision::kFloat;
   ml::ServerRule server;
-  std::uint32_t round = 0;
   std::vector<ShardDelta> shards{};
 
   std::optional<ModelState> operator()(const ModelState& before,
@@ -33,7 +32,7 @@ struct FederatedAverage {
       deltas.push_back({verified_bytes(shard.delta), shard.rows});
     }
     ml::ServerStep step(
-        *before.weights.bytes, std::move(deltas), precision, server, round, *before.server);
+        *before.weights.bytes, std::move(deltas), precision, server, *before.server);
     for (std::string_view chunk = step.advance(); !chunk.empty(); chunk = step.advance()) {
       if (!ml::all_finite(chunk, precision) || stop.stop_requested()) {
         return std::nullopt;
@@ -79,13 +78,9 @@ class RoundsKind final : public Kind {
   void advance(TimePoint now, Effects& effects) {
     if (round_ == pipeline_.rounds() && !pipeline_.is_store_behind(now)) {
       start_round(now, effects);
-    } else if (collecting_ && has_enough_results(now) && pipeline_.can_submit()) {
+    } else if (collecting_ && results_.size() == shards_ && pipeline_.can_submit()) {
       finish_round(now, effects);
     }
-  }
-
-  [[nodiscard]] bool has_enough_results(TimePoint now) const {
-    return results_.size() >= (deadline_ && now >= *deadline_ ? pipeline_.plan().quorum : shards_);
   }
 
   void start_round(TimePoint now, Effects& effects) {
@@ -96,24 +91,15 @@ class RoundsKind final : public Kind {
       effects.tasks.push_back(
           training_task(pipeline_.definition(), {round_, shard}, pipeline_.model().weights));
     }
-    if (pipeline_.plan().quorum > 0) {
-      effects.timer = deadline_ = now + pipeline_.plan().round_deadline;
-    }
   }
 
   void finish_round(TimePoint now, Effects& effects) {
-    FederatedAverage average = {pipeline_.plan().rule.precision, pipeline_.plan().server, round_};
+    FederatedAverage average = {pipeline_.plan().rule.precision, pipeline_.plan().server};
     RoundUpdate update;
-    for (std::uint32_t shard = 0; shard < shards_; ++shard) {
-      if (auto found = results_.extract(shard)) {
-        TaskFinished& task = found.mapped();
-        average.shards.push_back(
-            {std::move(task.result.output), pipeline_.definition().shard_rows[shard]});
-        update.report.tasks.push_back(std::move(task.report));
-      } else {
-        update.report.missing.push_back(shard);
-        effects.cancelled.push_back({round_, shard});
-      }
+    for (auto& [shard, task] : std::exchange(results_, {})) {
+      average.shards.push_back(
+          {std::move(task.result.output), pipeline_.definition().shard_rows[shard]});
+      update.report.tasks.push_back(std::move(task.report));
     }
     update.aggregate = std::move(average);
     collecting_ = false;
@@ -133,9 +119,8 @@ class RoundsKind final : public Kind {
 
   RoundPipeline pipeline_;
   const std::uint32_t shards_;
-  std::uint32_t round_;      // The last round that was started.
-  bool collecting_ = false;  // Whether that round still accepts results.
-  std::optional<TimePoint> deadline_;
+  std::uint32_t round_;                            // The last round that was started.
+  bool collecting_ = false;                        // Whether that round still accepts results.
   std::map<std::uint32_t, TaskFinished> results_;  // By shard.
 };
 

@@ -8,7 +8,7 @@
 namespace gradmill::job {
 
 /// Creates a kind that has one task per shard and round. A round ends when all its results have
-/// arrived or, after the plan's deadline, a quorum of them.
+/// arrived.
 [[nodiscard]] std::unique_ptr<Kind> make_rounds_kind(const TrainingSetup& setup,
                                                      const DurableState& state);
 

@@ -17,24 +17,17 @@ namespace {
 
 constexpr std::uint32_t kTrainingEntryKey = 0;
 
-/// The blobs of the training entry. The moments are present only if the optimiser uses them.
-enum TrainingBlob : std::size_t { kLastWeights, kResultWeights, kFirstMoment, kSecondMoment };
+/// The blobs of the training entry. The velocity is present only if the optimiser uses it.
+enum TrainingBlob : std::size_t { kLastWeights, kResultWeights, kVelocity };
 
-/// Views `moment`, a member of `server`, as a blob without copying it.
-Blob moment_blob(const std::shared_ptr<const ml::ServerState>& server,
-                 const std::vector<double>& moment) {
-  const std::string_view bytes(reinterpret_cast<const char*>(moment.data()),
-                               moment.size() * sizeof(double));
+/// Views the velocity as a blob without copying it.
+Blob velocity_blob(const std::shared_ptr<const ml::ServerState>& server) {
+  const std::string_view bytes(reinterpret_cast<const char*>(server->velocity.data()),
+                               server->velocity.size() * sizeof(double));
   const auto owner =
       std::make_shared<std::pair<std::shared_ptr<const ml::ServerState>, std::string_view>>(server,
                                                                                             bytes);
   return {{{}, bytes.size()}, SharedBytes(owner, &owner->second)};
-}
-
-std::vector<double> restore_moment(const Entry& entry, TrainingBlob index) {
-  return index < entry.blobs.size() && !planted("restore-forgets-server")
-             ? ml::parameters_from<double>(*entry.blobs[index].bytes)
-             : std::vector<double>();
 }
 
 }  // namespace
@@ -44,8 +37,10 @@ TrainingState TrainingState::restore(const DurableState& durable) {
   TrainingState state;
   state.summary = durable.summary;
   state.model.weights = entry.blobs.at(kLastWeights);
-  state.model.server = std::make_shared<const ml::ServerState>(
-      ml::ServerState{restore_moment(entry, kFirstMoment), restore_moment(entry, kSecondMoment)});
+  if (entry.blobs.size() > kVelocity && !planted("restore-forgets-server")) {
+    state.model.server = std::make_shared<const ml::ServerState>(
+        ml::ServerState{ml::parameters_from<double>(*entry.blobs[kVelocity].bytes)});
+  }
   state.result = entry.blobs.at(kResultWeights);
   const auto document = parse_json(entry.document);
   document.at("best_cost").get_to(state.best_cost);
@@ -56,10 +51,8 @@ TrainingState TrainingState::restore(const DurableState& durable) {
 Commit TrainingState::to_commit() const {
   const nlohmann::json document = {{"best_cost", best_cost}, {"lowest_error", lowest_error}};
   Entry entry = {.document = document.dump(), .blobs = {model.weights, result}};
-  for (const std::vector<double>* moment : {&model.server->first, &model.server->second}) {
-    if (!moment->empty()) {
-      entry.blobs.push_back(moment_blob(model.server, *moment));
-    }
+  if (!model.server->velocity.empty()) {
+    entry.blobs.push_back(velocity_blob(model.server));
   }
   Commit commit = {.summary = summary};
   commit.entries[kTrainingEntryKey] = std::move(entry);
@@ -72,7 +65,6 @@ void TrainingState::add_round(const RoundsPlan& plan,
                               ModelState next,
                               const ValidationResult& validation) {
   summary.round = report.round;
-  summary.exact = summary.exact && (report.missing.empty() || planted("exact-flag-stays"));
   model = std::move(next);
   if (validation.error) {
     summary.validation_error = validation.error;

@@ -18,7 +18,6 @@ namespace gradmill::ml {
 enum class ServerOptimizer {
   kAverage,   ///< FedAvg: w += learning_rate * delta.
   kMomentum,  ///< FedAvgM: v = momentum * v + delta; w += learning_rate * v.
-  kAdam,      ///< FedAdam (Reddi et al. 2021) with beta1 = momentum, beta2 = 0.99, epsilon = 1e-3.
 };
 
 /// The configuration of the coordinator's optimiser for one job.
@@ -31,8 +30,7 @@ struct ServerRule {
 
 /// The state of the coordinator's optimiser between rounds. An empty vector means all zeros.
 struct ServerState {
-  std::vector<double> first;   ///< Per parameter, the velocity (FedAvgM) or first moment (FedAdam).
-  std::vector<double> second;  ///< Per parameter, the second moment (FedAdam only).
+  std::vector<double> velocity;  ///< Per parameter, for FedAvgM.
 };
 
 /// The parameter update from one shard, with its weight in the average.
@@ -47,13 +45,12 @@ struct WeightedDelta {
 /// and returns the new weights.
 ///
 /// The average is weighted by row count and summed in the given order. All arithmetic is in double
-/// precision, with one final rounding to `precision`. `round` is one-based and is used for Adam's
-/// bias correction. Every delta must have the same length as `weights`.
+/// precision, with one final rounding to `precision`. Every delta must have the same
+/// length as `weights`.
 [[nodiscard]] std::string server_step(std::string_view weights,
                                       std::span<const WeightedDelta> deltas,
                                       Precision precision,
                                       const ServerRule& rule,
-                                      std::uint32_t round,
                                       ServerState& state);
 
 /// Averages the shards' parameter updates and applies them to the model weights in small chunks, so
@@ -68,7 +65,6 @@ class ServerStep {
              std::vector<WeightedDelta> deltas,
              Precision precision,
              const ServerRule& rule,
-             std::uint32_t round,
              const ServerState& before);
 
   /// Applies the averaged parameter update to the next chunk of model weights, which takes about a
@@ -92,7 +88,6 @@ class ServerStep {
   std::vector<WeightedDelta> deltas_;
   Precision precision_;
   ServerRule rule_;
-  std::uint32_t round_;
   const ServerState& before_;
   double rows_ = 0;
   std::vector<double> sums_;

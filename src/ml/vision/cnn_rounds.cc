@@ -323,7 +323,7 @@ class CnnRounds final : public FitInRounds {
         message.weights.substr(0, message.weights.size() - before.size());
     ServerState stateless;
     std::string next = CnnMessage{at, header}.encode() +
-                       server_step(before, deltas, Precision::kFloat, {}, at.round, stateless);
+                       server_step(before, deltas, Precision::kFloat, {}, stateless);
     return {{new_blob(std::move(next)), new_blob(encode_binary(state)), best},
             {static_cast<double>(at.round) / at.rounds_per_epoch / config_.epochs,
              state.history.curve,

@@ -150,7 +150,7 @@ TEST_F(ServiceTest, AFailedJobHasTheMessageOfItsTask) {
 }
 
 TEST_F(ServiceTest, ServerOptimizerIsIndependentOfFaults) {
-  specification_.rounds()->server = {ml::ServerOptimizer::kAdam, 0.1, 0.9};
+  specification_.rounds()->server = {ml::ServerOptimizer::kMomentum, 0.1, 0.9};
   specification_.rounds()->rounds = 12;
   std::optional<BlobRef> expected;
   for (const Fault fault : {Fault::kNone, Fault::kDead, Fault::kBreaksEveryThirdCall}) {

@@ -29,7 +29,7 @@ TEST(RoundReports, AreSplitAcrossResponses) {
   std::vector<RoundReport> rounds(kRounds);
   for (std::uint32_t n = 0; n < kRounds; ++n) {
     rounds[n].round = n + 1;
-    rounds[n].missing.assign(500, 7);
+    rounds[n].tasks.resize(20);
   }
   std::int32_t known = 0;
   for (int responses = 1; known < kRounds; ++responses) {
@@ -40,7 +40,6 @@ TEST(RoundReports, AreSplitAcrossResponses) {
     EXPECT_LE(size_of_message(response), kMessageBytes);
     ASSERT_FALSE(response.finished.empty());
     EXPECT_EQ(response.finished.front().round, known + 1);
-    EXPECT_EQ(response.finished.front().missing_shards.front(), 8) << "users count from 1";
     known += static_cast<std::int32_t>(response.finished.size());
   }
 }

@@ -31,7 +31,6 @@ TEST_P(StoreContract, ResumesARunningJobExactly) {
   EXPECT_EQ(job.durable.summary.round, 4U);
   EXPECT_EQ(job.durable.summary.rounds, 100U);
   EXPECT_EQ(job.durable.summary.best_round, 3U);
-  EXPECT_FALSE(job.durable.summary.exact);
   const job::Entry expected = finished_large("a", 4).commit.entries.at(0).value();
   const job::Entry& entry = job.durable.entries.at(0);
   EXPECT_EQ(entry.document, expected.document);

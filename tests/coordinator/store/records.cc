@@ -38,8 +38,6 @@ JobSpecification specification(std::uint64_t seed) {
   job.rounds()->rounds = 100;
   job.rounds()->validate_every = 2;
   job.rounds()->early_stop = 5;
-  job.rounds()->quorum = 1;
-  job.rounds()->round_deadline = std::chrono::milliseconds(1500);
   const std::vector<Blob> all = blobs();
   job.shards = {all[0].ref, all[1].ref};
   job.training().validation = {all[2].ref};
@@ -81,11 +79,11 @@ JobCommitted finished(const std::string& job, std::uint32_t round) {
   JobCommitted record;
   record.job = job;
   job::Commit& commit = record.commit;
-  commit.report = RoundReport{round, 1.0 / round, 0.1 * round, 0.01, 0.001, {}, {1}};
+  commit.report = RoundReport{round, 1.0 / round, 0.1 * round, 0.01, 0.001, {}};
   commit.report->tasks = {{0, "node:1", 0.1, 0.2, 0.3, 4, 5.5 / round, 1},
                           {1, "node:2", 0.3, 0.2, 0.1, 4, 6.5 / round, 2, {{1, 0.75, 1.0 / 3}}}};
   const std::uint32_t best = round % 2 == 0 ? round - 1 : round;
-  commit.summary = {"training", round, 100, best, 1.0 / round, round < 3};
+  commit.summary = {"training", round, 100, best, 1.0 / round};
   Blob moment = make_blob("moment " + std::to_string(round));
   moment.ref.digest = {};
   commit.entries[0] = job::Entry{R"({"cost":0.5})", {weights(round), weights(best), moment}};

@@ -74,7 +74,7 @@ ModelFile trained(const ml::TrainingConfig& rule) {
     const ml::TrainingResult result =
         ml::train_shard(rule, samples, weights, {k + 1, 11, k}, 1, {});
     const std::vector<ml::WeightedDelta> deltas = {{result.delta, letters()[k].rows}};
-    weights = ml::server_step(weights, deltas, rule.precision, {}, k + 1, state);
+    weights = ml::server_step(weights, deltas, rule.precision, {}, state);
   }
   ModelFile model = mlp_model(rule, weights);
   model.metadata = {{"job", "\xC3\xA4"}};
