@@ -150,7 +150,7 @@ struct Leaderboard {
 struct JobStatus {
   1: string job_id,
   2: string kind,                                // The job type: training, ensemble, search,
-                                                 // cnn, network or prediction.
+                                                 // cnn or prediction.
   3: i64 revision,                               // Increases whenever the status changes.
   4: JobState state,
   5: string pending_command,                     // The command in progress, if any: cancel, pause
@@ -347,7 +347,7 @@ struct ExplainJobResponse {
   3: SchedulingMode scheduling,
   4: i32 waiting,                  // Tasks created but not yet assigned to a node.
   5: list<NodeExplanation> nodes,  // In join order. Truncated to fit the response size limit.
-  6: string kind                   // One of training, ensemble, search, network or prediction.
+  6: string kind                   // One of training, ensemble, search, cnn or prediction.
 }
 
 /** Sets the scheduling mode. The call returns once the change is durable. */
@@ -462,7 +462,7 @@ struct JobStatisticsRequest {
 struct JobStatisticsResponse {
   1: string job_id,                  // Copied from the request.
   2: JobState state,
-  3: string kind,                    // One of training, ensemble, search, network or prediction.
+  3: string kind,                    // One of training, ensemble, search, cnn or prediction.
   4: optional QueryStatistics tasks  // Covers the current run of the coordinator, or the run in
                                      // which the job ended. Unset if not retained.
 }
@@ -745,7 +745,7 @@ enum NodeSource { UNKNOWN = 0, LISTED = 1, JOINED = 2, ADDED = 3 }
 /** A task that is currently assigned to a node. */
 struct NodeTask {
   1: string job_id,
-  2: string kind,    // The job type: training, ensemble, search, network or prediction.
+  2: string kind,    // The job type: training, ensemble, search, cnn or prediction.
   3: i32 round,      // Round number, starting at 1.
   4: i32 shard,      // Shard number starting at 1, or the batch number for a prediction job.
   5: bool started,   // True once the node has confirmed that the task started.

@@ -30,7 +30,6 @@ enum Operation {
   EMBED = 5,        // Like PREDICT, but returns the embeddings of the model's backbone.
   EMBED_WHOLE = 6,  // Like EMBED, but images are not cropped.
   STAGE = 7,        // A named function of `weights`, which is its request, and the attachments.
-  FIT_NETWORK = 4   // The fit of a NetworkPlan, which `weights` refers to. Can yield and resume.
 }
 
 enum TaskState {

@@ -12,7 +12,6 @@
 #include <vector>
 
 #include "gradmill/evaluation.h"
-#include "gradmill/network.h"
 #include "gradmill/train.h"
 
 namespace gradmill {
@@ -93,10 +92,6 @@ class Client {
   /// backbone is registered as a model if the cluster lacks it.
   [[nodiscard]] TrainResult train_images(std::span<const InputItem> images,
                                          const TrainOptions& options = {}) const;
-  /// Runs a fit on one node, and returns the input of NeuralNetwork::load_result(). `on_progress`
-  /// receives the job's progress on this thread. Otherwise like train().
-  [[nodiscard]] std::string fit_network(
-      NetworkTask task, const std::function<void(const TrainProgress&)>& on_progress = {}) const;
   /// Encodes the rows in this process and predicts them on the nodes; see Model::predict().
   [[nodiscard]] ServedPredictions predict(const std::string& reference, Dataset data) const;
   /// Predicts images or texts on the nodes; see Model::predict_items().

@@ -14,12 +14,6 @@
 
 namespace gradmill {
 
-/// A serialised call of NeuralNetwork::fit(), for a cluster to run.
-struct NetworkTask {
-  std::string data;  ///< Depends only on the NetworkData, so fits can share one upload.
-  std::string fit;   ///< The network, the options and the state.
-};
-
 /// A multilayer perceptron that computes in T, which is float or double.
 ///
 /// Data is read in place. Results are bit-identical for every CPU and thread count, and threads are
@@ -60,13 +54,6 @@ class NeuralNetwork {
            NetworkFitState<T>& state,
            const RunOptions& run = {},
            const std::function<void(const FitHistory&)>& on_epoch = {});
-
-  /// Validates and serialises the arguments of fit().
-  [[nodiscard]] NetworkTask make_task(const NetworkData<T>& data,
-                                      const NetworkFitOptions& options,
-                                      const NetworkFitState<T>& state) const;
-  /// Takes the network from the result of a task, and returns the state that fit() would have left.
-  NetworkFitState<T> load_result(std::string_view result);
 
  private:
   struct Packed;

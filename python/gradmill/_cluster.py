@@ -77,11 +77,6 @@ def train_images(
     return _handle_of(cluster).train_images(images, options, on_progress or _ignore)
 
 
-def fit_network(cluster: str | BaseClient, data: bytes, fit: bytes, on_progress: Progress) -> bytes:
-    """Run a serialised fit of one network, and return the finished fit."""
-    return _handle_of(cluster).fit_network(data, fit, on_progress or _ignore)
-
-
 def _handle_of(cluster: str | BaseClient) -> _core.Client:
     return (cluster if isinstance(cluster, BaseClient) else BaseClient(cluster))._handle()
 

@@ -13,7 +13,6 @@ from sklearn.utils._param_validation import StrOptions
 from sklearn.utils.metaestimators import available_if
 from sklearn.utils.multiclass import unique_labels
 
-from gradmill._cluster import BaseClient
 from gradmill._mlp_base import BaseMLP, Targets, is_stochastic
 from gradmill._mlp_network import Array
 
@@ -78,8 +77,6 @@ class MLPClassifier(ClassifierMixin, BaseMLP):
         The probability of dropping a hidden unit in a step of "adam" or "sgd".
     n_jobs : int or None, default=None
         The maximum number of threads; all cores by default. It does not affect results.
-    cluster : str, Client or None, default=None
-        The cluster that runs `fit` with "adam" or "sgd", such as ``"box1:9000"``.
 
     Attributes
     ----------
@@ -151,7 +148,6 @@ class MLPClassifier(ClassifierMixin, BaseMLP):
         class_weight: dict[Any, float] | str | None = None,
         dropout: float = 0.0,
         n_jobs: int | None = None,
-        cluster: str | BaseClient | None = None,
     ) -> None:
         self.hidden_layer_sizes = hidden_layer_sizes
         self.activation = activation
@@ -179,7 +175,6 @@ class MLPClassifier(ClassifierMixin, BaseMLP):
         self.class_weight = class_weight
         self.dropout = dropout
         self.n_jobs = n_jobs
-        self.cluster = cluster
 
     @available_if(is_stochastic)  # type: ignore[untyped-decorator]
     def partial_fit(
@@ -308,7 +303,6 @@ class MLPRegressor(RegressorMixin, BaseMLP):
         max_fun: int = 15000,
         dropout: float = 0.0,
         n_jobs: int | None = None,
-        cluster: str | BaseClient | None = None,
     ) -> None:
         self.loss = loss
         self.hidden_layer_sizes = hidden_layer_sizes
@@ -336,7 +330,6 @@ class MLPRegressor(RegressorMixin, BaseMLP):
         self.max_fun = max_fun
         self.dropout = dropout
         self.n_jobs = n_jobs
-        self.cluster = cluster
 
     @available_if(is_stochastic)  # type: ignore[untyped-decorator]
     def partial_fit(self, X: Any, y: ArrayLike, sample_weight: ArrayLike | None = None) -> Self:

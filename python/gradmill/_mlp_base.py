@@ -19,8 +19,7 @@ from sklearn.utils import Tags, check_random_state, column_or_1d
 from sklearn.utils._param_validation import Interval
 from sklearn.utils.validation import _check_sample_weight, check_is_fitted, validate_data
 
-from gradmill import _cluster, _core
-from gradmill._cluster import BaseClient
+from gradmill import _core
 from gradmill._mlp_network import (
     Array,
     Data,
@@ -60,7 +59,6 @@ class BaseMLP(BaseEstimator, ABC):
         **neural_network.MLPClassifier._parameter_constraints,
         "dropout": [Interval(Real, 0, 1, closed="left")],
         "n_jobs": [Integral, None],
-        "cluster": [str, BaseClient, None],
     }
 
     coefs_: list[Array]
@@ -69,6 +67,14 @@ class BaseMLP(BaseEstimator, ABC):
     out_activation_: str
     _state: FitState | None = None
     _optimizer_key: tuple[str, float] | None = None
+
+    def __new__(cls, *_: Any, **parameters: Any) -> Self:
+        if "cluster" in parameters:
+            raise TypeError(
+                f"cluster was withdrawn from {cls.__name__}; AutoClassifier and AutoRegressor "
+                "train on a cluster"
+            )
+        return super().__new__(cls)
 
     def fit(self, X: Any, y: ArrayLike, sample_weight: ArrayLike | None = None) -> Self:
         """Train the network and return the estimator.
@@ -235,7 +241,7 @@ class BaseMLP(BaseEstimator, ABC):
         state.begin_fit(keep_optimizer=incremental and key == self._optimizer_key)
         self._optimizer_key = key
         try:
-            self._train(network, data, options, state, None if incremental else self.cluster)
+            self._train(network, data, options, state)
         finally:
             self._record_history(state)
         if not (incremental or state.converged):
@@ -243,14 +249,7 @@ class BaseMLP(BaseEstimator, ABC):
             message = f"training did not converge in {self.n_iter_} epochs; {reason}"
             warnings.warn(message, ConvergenceWarning, stacklevel=4)
 
-    def _train(
-        self, network: Network, data: Data, options: FitOptions, state: FitState, cluster: Any
-    ) -> None:
-        if cluster is not None:
-            with progress_bar(type(self).__name__, True if self.verbose else None) as advance:
-                arrays, fit = network.make_task(data, options, state)
-                network.load_result(_cluster.fit_network(cluster, arrays, fit, advance), state)
-            return
+    def _train(self, network: Network, data: Data, options: FitOptions, state: FitState) -> None:
         has_bar = options.max_epochs > 1 and not self.verbose
         with progress_bar(type(self).__name__, None if has_bar else False) as advance:
 

@@ -52,18 +52,6 @@ TrainResult train_images_remotely(const Client& client,
   });
 }
 
-nb::bytes fit_network_remotely(const Client& client,
-                               const nb::bytes& data,
-                               const nb::bytes& fit,
-                               const ProgressCallback& on_progress) {
-  NetworkTask task = {{data.c_str(), data.size()}, {fit.c_str(), fit.size()}};
-  const std::string result =
-      run_training({}, on_progress, [&](const auto& tracked, const auto& stop) {
-        return client.with_stop(stop).fit_network(std::move(task), tracked.on_progress);
-      });
-  return nb::bytes(result.data(), result.size());
-}
-
 }  // namespace
 
 void bind_client(nb::module_& module) {
@@ -105,7 +93,6 @@ void bind_client(nb::module_& module) {
       .def(nb::init<ClientOptions>())
       .def("train", train_remotely, "Trains a model, and leaves the data set empty.")
       .def("train_images", train_images_remotely)
-      .def("fit_network", fit_network_remotely)
       .def("predict", remote_call(&Client::predict))
       .def("predict_items", &remote_item_call<&Client::predict_items>)
       .def("submit_prediction", remote_call(&Client::submit_prediction))

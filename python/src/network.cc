@@ -230,20 +230,6 @@ struct NetworkBinding {
     write_fit_state(state, current);
   }
 
-  static nb::tuple make_task(const Network& self,
-                             nb::handle data,
-                             nb::handle options,
-                             nb::handle state) {
-    const NetworkTask task = self.make_task(
-        read_network_data<T>(data), read_fit_options(options), read_fit_state<T>(state));
-    return nb::make_tuple(nb::bytes(task.data.data(), task.data.size()),
-                          nb::bytes(task.fit.data(), task.fit.size()));
-  }
-
-  static void load_result(Network& self, const nb::bytes& result, nb::handle state) {
-    write_fit_state(state, self.load_result({result.c_str(), result.size()}));
-  }
-
   static void bind(nb::module_& module, const char* name) {
     nb::class_<Network>(module, name)
         .def("__init__", &construct)
@@ -254,9 +240,7 @@ struct NetworkBinding {
              })
         .def("predict", &predict)
         .def("loss_gradient", &loss_gradient)
-        .def("fit", &fit)
-        .def("make_task", &make_task)
-        .def("load_result", &load_result);
+        .def("fit", &fit);
   }
 };
 

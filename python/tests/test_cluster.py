@@ -1,7 +1,6 @@
 """The `cluster` parameter and Client, against real coordinators and nodes."""
 
 import contextlib
-import pickle
 import signal
 import socket
 import subprocess
@@ -15,7 +14,6 @@ import pytest
 from harness import Deployment
 from numpy.testing import assert_array_equal
 from proxy import Proxy
-from scipy import sparse
 from servers import PostgreSQL, wait_until
 from servers.process import ROOT
 from sklearn.base import clone
@@ -27,7 +25,6 @@ from gradmill import (
     Client,
     DiagnosticWarning,
     MLPClassifier,
-    MLPRegressor,
 )
 
 pytestmark = pytest.mark.filterwarnings(
@@ -41,7 +38,7 @@ FRAME = pd.DataFrame(
     {"a": X[:, 0], "b": np.where(X[:, 2] > 1, np.nan, X[:, 1]), "c": ["x", "y"] * 45}
 )
 SMALL = {"n_estimators": 2, "epochs": 3, "hidden_layer_sizes": (8,)}
-MLP = MLPClassifier((8,), max_iter=6, batch_size=16, dropout=0.1, random_state=0)
+AUTO = AutoClassifier(**SMALL)
 FOREVER = "60min"  # A node with this delay holds its tasks until the test intervenes.
 
 
@@ -90,12 +87,8 @@ def running_tasks(client):
     return [task for node in client.nodes() for task in node["active_tasks"] if task["started"]]
 
 
-def assert_same_network(actual, expected):
-    np.testing.assert_equal(
-        actual.coefs_ + actual.intercepts_, expected.coefs_ + expected.intercepts_
-    )
-    assert actual.loss_curve_ == expected.loss_curve_
-    assert actual.validation_scores_ == expected.validation_scores_
+def assert_same_model(actual):
+    assert actual.parameters_sha256_ == clone(AUTO).fit(X, LABELS).parameters_sha256_
 
 
 @pytest.mark.parametrize(
@@ -129,88 +122,60 @@ def test_a_poor_model_warns(client):
         AutoRegressor(cluster=client, **SMALL).fit(X[:, 2:], VALUES)
 
 
-@pytest.mark.parametrize(
-    ("estimator", "features", "y"),
-    [
-        (MLP, X.astype(np.float32), LABELS),
-        (clone(MLP).set_params(solver="sgd", early_stopping=True), sparse.csr_array(X), X > 0),
-        (
-            MLPRegressor(hidden_layer_sizes=(400, 400), max_iter=1, random_state=0),
-            X[:8],
-            VALUES[:8],
-        ),
-    ],
-    ids=["float32", "sparse multi-label", "too large to send inline"],
-)
-def test_mlp_is_bit_identical_also_after_a_warm_start(client, estimator, features, y):
-    jobs = len(client.jobs())
-    local = clone(estimator).set_params(warm_start=True)
-    remote = on(client, local)
-    for _ in range(2):
-        assert_same_network(remote.fit(features, y), local.fit(features, y))
-        remote = pickle.loads(pickle.dumps(remote))
-    assert len(client.jobs()) == jobs + 2
+def test_the_mlp_estimators_name_the_alternative_to_a_cluster():
+    with pytest.raises(TypeError, match="cluster was withdrawn.*AutoClassifier"):
+        MLPClassifier(cluster="box1:9000")
 
 
-def test_the_command_line_describes_a_network_job(servers, client):
+def test_a_job_has_the_settings_of_its_client(servers, client):
     node = servers.nodes[1].address
-    on(Client(client.address, priority=7, node_filter=[node]), MLP).fit(X, LABELS)
+    on(Client(client.address, priority=7, node_filter=[node]), AUTO).fit(X, LABELS)
     job = servers.client("job", "show", "latest")
-    assert (job["kind"], job["priority"], job["node_filter"]) == ("network", 7, [node])
-    assert len(servers.client("job", "show", "latest", "--profile")["fits"]) == 1
-    assert servers.client("job", "follow", "latest")["state"] == "succeeded"
-    arguments = ["latest", "--coordinator", client.address]
-    assert "initial fit" in servers.run("gradmill", "job", "show", *arguments).stdout
-    assert "no model file" in servers.run("gradmill", "job", "output", *arguments).stderr
+    assert (job["priority"], job["node_filter"]) == (7, [node])
 
 
 @pytest.mark.parametrize("backend", ["threading", pytest.param("loky", marks=pytest.mark.slow)])
-def test_grid_search_uses_all_nodes_and_uploads_each_fold_once(deployment, backend):
+def test_grid_search_uses_all_nodes_and_reuses_uploaded_folds(deployment, backend):
     coordinator = deployment.add_coordinator("--state-dir", "state")
     deployment.add_node(slots=1)
     deployment.add_node(slots=1)
     deployment.wait_for_nodes()
     features = np.random.default_rng(1).normal(size=(8000, 64))
     with Proxy(coordinator.port) as proxy, joblib.parallel_config(backend):
-        estimator = MLPRegressor(
-            hidden_layer_sizes=(2,), max_iter=1, cluster=f"127.0.0.1:{proxy.port}"
-        )
-        grid = {"alpha": [1, 0.1, 0.01, 0.001]}
+        estimator = AutoRegressor(cluster=f"127.0.0.1:{proxy.port}", **SMALL | {"epochs": 1})
+        grid = {"learning_rate": [0.1, 0.01, 0.001, 0.0001]}
         GridSearchCV(estimator, grid, cv=2, n_jobs=4, refit=False).fit(features, features[:, 0])
-    assert features.nbytes < proxy.bytes_forwarded < 1.2 * features.nbytes
-    tasks = [node["tasks"] for node in Client(coordinator.address).nodes()]
-    assert sum(tasks) == 8 and min(tasks) > 0
+    # Each of the 8 fits needs a quarter of these bytes. The first 4 start at once, and may all upload.
+    assert features.nbytes / 2 < proxy.bytes_forwarded < 1.5 * features.nbytes
+    assert all(node["tasks"] > 0 for node in Client(coordinator.address).nodes())
 
 
 def test_fits_survive_a_failover_and_a_lost_node(deployment, background):
     leader, _ = deployment.add_coordinators(deployment.enter_context(PostgreSQL()), 2)
     deployment.add_node(task_delay=FOREVER, slots=3)
     client = Client(deployment.addresses)
-    auto = background(AutoClassifier(cluster=client, **SMALL).fit, FRAME, LABELS)
-    mlp = background(on(client, MLP).fit, X, LABELS)
-    wait_until(lambda: len(running_tasks(client)) == 3, "the fits to start")
+    before = background(on(client, AUTO).fit, X, LABELS)
+    wait_until(lambda: len(running_tasks(client)) == 2, "the fits to start")
 
     leader.kill()
-    during_election = background(on(client, MLP).fit, X, LABELS)
+    during_election = background(on(client, AUTO).fit, X, LABELS)
     wait_until(lambda: len(running_tasks(client)) == 3, "the new leader to restart the fits")
     deployment.nodes[0].kill()
     deployment.add_node(task_delay=None)
 
-    expected = AutoClassifier(**SMALL).fit(FRAME, LABELS)
-    assert auto.result().parameters_sha256_ == expected.parameters_sha256_
-    for fit in (mlp, during_election):
-        assert_same_network(fit.result(), clone(MLP).fit(X, LABELS))
-    assert len(client.jobs()) == 3
+    for fit in before, during_election:
+        assert_same_model(fit.result())
+    assert len(client.jobs()) == 2
 
 
 def test_a_fit_moves_when_its_node_shuts_down(deployment, background):
     client = Client(deployment.add_coordinator("--state-dir", "state").address)
     deployment.add_node(task_delay="1s")
-    fit = background(on(client, MLP).fit, X, LABELS)
+    fit = background(on(client, AUTO).fit, X, LABELS)
     wait_until(lambda: running_tasks(client) or fit.done(), "the fit to start")
     deployment.nodes[0].stop()  # The node yields a checkpoint after the first step.
     deployment.add_node(task_delay=None)
-    assert_same_network(fit.result(), clone(MLP).fit(X, LABELS))
+    assert_same_model(fit.result())
 
 
 def test_ctrl_c_cancels_the_job(stalled, background, request):
@@ -222,12 +187,12 @@ def test_ctrl_c_cancels_the_job(stalled, background, request):
     request.addfinalizer(lambda: signal.signal(signal.SIGINT, previous))
     background(interrupt)
     with pytest.raises(KeyboardInterrupt):
-        on(stalled, MLP).fit(X, LABELS)
+        on(stalled, AUTO).fit(X, LABELS)
     assert stalled.wait_for_job(stalled.jobs()[0]["job_id"])["state"] == "cancelled"
 
 
 def test_job_control(stalled, background):
-    fit = background(on(stalled, MLP).fit, X, LABELS)
+    fit = background(on(stalled, AUTO).fit, X, LABELS)
     job = wait_until(lambda: running_tasks(stalled), "the fit to start")[0]["job_id"]
     stalled.pause_job(job)
     assert stalled.job(job)["state"] == "paused"
@@ -295,16 +260,15 @@ def test_tls(deployment, tmp_path, monkeypatch):
     with pytest.raises((ConnectionError, PermissionError), match="TLS"):
         Client(address).nodes()
     with pytest.raises(PermissionError):
-        on(Client(address, **files("viewer")), MLP).fit(X, LABELS)
+        on(Client(address, **files("viewer")), AUTO).fit(X, LABELS)
     for key, path in files("operator").items():
         monkeypatch.setenv(f"GRADMILL_{key.upper()}", str(path))
-    assert_same_network(on(address, MLP).fit(X, LABELS), clone(MLP).fit(X, LABELS))
+    assert_same_model(on(address, AUTO).fit(X, LABELS))
 
 
-@pytest.mark.parametrize("estimator", [MLP, AutoClassifier()])
-def test_an_unreachable_cluster_says_how_to_start_one(deployment, estimator):
+def test_an_unreachable_cluster_says_how_to_start_one(deployment):
     with pytest.raises(ConnectionError, match="gradmill up"):
-        on(f"127.0.0.1:{deployment.reserve_port()}", estimator).fit(X, LABELS)
+        on(f"127.0.0.1:{deployment.reserve_port()}", AUTO).fit(X, LABELS)
 
 
 def test_silent_coordinators_share_one_timeout():

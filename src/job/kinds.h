@@ -1,5 +1,5 @@
-// Creates the built-in kinds of job: preparing data, training in rounds, ensembles, single networks
-// and batch prediction.
+// Creates the built-in kinds of job: preparing data, training in rounds, ensembles and batch
+// prediction.
 #pragma once
 
 #include <functional>

@@ -8,7 +8,6 @@
 #include "job/task_output.h"
 #include "ml/ensemble/resumable_fit.h"
 #include "ml/mlp/mlp_learner.h"
-#include "ml/network/task.h"
 #include "ml/rounds/fit_in_rounds.h"
 #include "model/formats/shard_blob.h"
 #include "model/model.h"
@@ -44,18 +43,6 @@ RunResult to_run_result(ml::FitResult fit) {
           : RunResult{TaskState::kYielded, {.output = unhashed_blob(std::move(fit.checkpoint))}};
   run.result.progress = std::move(fit.progress);
   return run;
-}
-
-RunResult run_network_fit(const TaskInput& input,
-                          const SharedBytes& data,
-                          const ml::FitControl& control) {
-  const Blob start = input.checkpoint.value_or(input.weights);
-  ml::NetworkTaskResult fit = ml::run_network_task(*data, *start.bytes, control);
-  if (control.stop.stop_requested()) {
-    return {.state = TaskState::kCancelled};
-  }
-  return {fit.finished ? TaskState::kDone : TaskState::kYielded,
-          {.output = unhashed_blob(std::move(fit.fit)), .progress = std::move(fit.progress)}};
 }
 
 std::string run_fit_round(const TaskInput& input,
@@ -125,9 +112,6 @@ RunResult TaskRunner::run(TaskKey key,
                                       control.on_progress,
                                       control.wants_partial_result,
                                       model::open_torch_trainer};
-  if (input.operation == Operation::kFitNetwork) {
-    return run_network_fit(input, resources.shard_bytes(), fit_control);
-  }
   const bool is_fit = input.operation == Operation::kFit || input.operation == Operation::kFitRound;
   if (is_fit != (input.learner != nullptr) || is_fit == (input.rule != nullptr)) {
     throw invalid_input("the training task has no hyperparameters");

@@ -33,7 +33,6 @@ struct PreparedShard : ml::LearnerData {
 struct TaskResources {
   std::function<std::shared_ptr<const PreparedShard>()> shard;  ///< Of TaskInput::shard.
   std::function<std::shared_ptr<const model::Model>()> model;   ///< Of TaskInput::weights.
-  std::function<SharedBytes()> shard_bytes;                     ///< For tasks that read in place.
 };
 
 /// Controls a running task; see ml::FitControl. Only resumable tasks yield and report progress.

@@ -67,8 +67,8 @@ gradmill_sources(gradmill_ml_fits
           ensemble/curve_metric.cc ensemble/training_log.cc
           ensemble/fold_metrics.cc ensemble/member.cc ensemble/portfolio.cc ensemble/portfolio_model.cc
           ensemble/resumable_fit.cc mlp/search.cc gradient/gradient_reference.cc network/array_source.cc
-          network/checks.cc network/codec.cc network/fit.cc network/packed_network.cc network/solver.cc
-          network/task.cc network/validation_score.cc training/server_optimizer.cc
+          network/checks.cc network/fit.cc network/packed_network.cc network/solver.cc
+          network/validation_score.cc training/server_optimizer.cc
           ensemble/decision_tuning.cc ensemble/selection_loss.cc metrics/class_totals.cc
           metrics/class_curves.cc metrics/metric.cc metrics/roc_auc.cc metrics/scores.cc
           rounds/mlp_rounds.cc rounds/shard_round.cc)

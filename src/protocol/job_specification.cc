@@ -41,8 +41,7 @@ std::vector<BlobRef> JobSpecification::blobs() const {
                       },
                       [&](const PredictionPlan& job) {
                         add({job.row_details, job.source});
-                      },
-                      [&](const NetworkPlan& job) { add({job.fit}); }},
+                      }},
              plan);
   std::set<BlobRef> seen;
   std::erase_if(all, [&](const BlobRef& blob) { return !seen.insert(blob).second; });

@@ -99,14 +99,9 @@ struct EnsemblePlan : TrainingPlan {
   std::string runtime{};
 };
 
-/// The fit of one network (ml/network/task.h). The job's only shard is NetworkTask::data.
-struct NetworkPlan {
-  BlobRef fit;  ///< NetworkTask::fit.
-};
-
 /// A job as submitted. Immutable.
 struct JobSpecification {
-  std::variant<RoundsPlan, EnsemblePlan, SourcePlan, PredictionPlan, NetworkPlan> plan;
+  std::variant<RoundsPlan, EnsemblePlan, SourcePlan, PredictionPlan> plan;
   /// The input rows, in order. In a prediction job, each label is an index into the model's labels
   /// or a RowMark.
   std::vector<BlobRef> shards;
@@ -121,7 +116,6 @@ struct JobSpecification {
   [[nodiscard]] const PredictionPlan* prediction() const {
     return std::get_if<PredictionPlan>(&plan);
   }
-  [[nodiscard]] const NetworkPlan* network() const { return std::get_if<NetworkPlan>(&plan); }
 
   /// Returns whether the job has a TrainingPlan, which the next four methods require.
   [[nodiscard]] bool is_training() const { return rounds() != nullptr || ensemble() != nullptr; }

@@ -90,10 +90,6 @@ void check_plan(const PredictionPlan& plan, const std::vector<BlobRef>& shards) 
                 fmt::format("a prediction job must have 1 to {} shards", kShardsMax));
 }
 
-void check_plan(const NetworkPlan& /*plan*/, const std::vector<BlobRef>& shards) {
-  require_input(shards.size() == 1, "a network job must have exactly one shard");
-}
-
 void check_table(const TrainingPlan& plan, const ml::Problem& problem) {
   const std::vector<std::string>& labels = plan.table.labels;
   require_input(labels.empty() || (labels.size() == problem.class_count() &&

@@ -88,12 +88,10 @@ void visit_fields(MaybeConst<PredictionPlan> auto& plan, const auto& field) {
   field("source", plan.source);
 }
 
-void visit_fields(MaybeConst<NetworkPlan> auto& plan, const auto& field) { field("fit", plan.fit); }
-
 namespace {
 
 /// In the order of the alternatives of JobSpecification::plan.
-constexpr std::array kPlanKeys = {"rounds", "ensemble", "source", "prediction", "network"};
+constexpr std::array kPlanKeys = {"rounds", "ensemble", "source", "prediction"};
 
 template <std::size_t kIndex = 0>
 void read_plan(const nlohmann::json& source, JobSpecification& specification) {
@@ -153,8 +151,7 @@ Digest job_digest(JobSpecification specification) {
                         plan.batch_rows = 0;
                         plan.model.model.clear();
                         plan.model.version = 0;
-                      },
-                      [](NetworkPlan& /*plan*/) {}},
+                      }},
              specification.plan);
   if (RoundsPlan* const plan = specification.rounds(); plan != nullptr && !plan->keep_best) {
     plan->validate_every = 1;

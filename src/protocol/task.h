@@ -43,7 +43,6 @@ enum class Operation {
   kFit,         ///< Trains an ensemble member or a search trial. Resumable.
   kFitRound,    ///< One shard's part of a round of a fit; see ml/rounds/fit_in_rounds.h.
   kPredict,     ///< Predicts a batch of rows; the output is packed() predictions.
-  kFitNetwork,  ///< Runs the serialised fit in `weights` (ml/network/task.h). Resumable.
   kEmbed,       ///< Like kPredict, but with the embeddings of the model's backbone.
   kEmbedWhole,  ///< kEmbed for training: uses ImageFit::kWhole, and fails if memory runs out.
   kStage,       ///< Runs a named function of `weights` and the attachments; see job/stage.h.
@@ -71,9 +70,7 @@ struct TaskInput {
            operation == Operation::kEmbedWhole;
   }
   [[nodiscard]] bool has_shard() const { return !is_inference() && operation != Operation::kStage; }
-  [[nodiscard]] bool is_resumable() const {
-    return operation == Operation::kFit || operation == Operation::kFitNetwork;
-  }
+  [[nodiscard]] bool is_resumable() const { return operation == Operation::kFit; }
 };
 
 /// How a node's simulated load, with probability p, affects an attempt.

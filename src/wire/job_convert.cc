@@ -64,9 +64,4 @@ gradmill::SubmitOptions submit_options_from(const SubmitJobRequest& request) {
   return options;
 }
 
-gradmill::BlobRef weights_ref(const JobStatus& status) {
-  return {digest_from(status.parameters_sha256, "the weights"),
-          unsigned_from<std::uint64_t>(status.parameters_bytes, "the size of the weights")};
-}
-
 }  // namespace gradmill::wire

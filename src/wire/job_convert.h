@@ -24,7 +24,4 @@ namespace gradmill::wire {
 /// Decodes everything except the job id and the specification.
 [[nodiscard]] gradmill::SubmitOptions submit_options_from(const SubmitJobRequest& request);
 
-/// Returns the blob from which a job's model is built. `status.parameters_sha256` must be set.
-[[nodiscard]] gradmill::BlobRef weights_ref(const JobStatus& status);
-
 }  // namespace gradmill::wire

@@ -40,7 +40,6 @@ constexpr EnumTable<gradmill::Operation, Operation::type, 8> kOperations = {{
     {gradmill::Operation::kFit, Operation::FIT},
     {gradmill::Operation::kFitRound, Operation::FIT_ROUND},
     {gradmill::Operation::kPredict, Operation::PREDICT},
-    {gradmill::Operation::kFitNetwork, Operation::FIT_NETWORK},
     {gradmill::Operation::kEmbed, Operation::EMBED},
     {gradmill::Operation::kEmbedWhole, Operation::EMBED_WHOLE},
     {gradmill::Operation::kStage, Operation::STAGE},

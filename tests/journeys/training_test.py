@@ -145,10 +145,8 @@ def test_kind(user, name):
 
 
 def test_mlp_estimators(user):
-    user.run("gradmill up")
     user.python("""
 import warnings
-import numpy as np
 from sklearn import datasets, exceptions, preprocessing
 from gradmill import MLPClassifier, MLPRegressor
 
@@ -156,7 +154,5 @@ warnings.simplefilter("ignore", exceptions.ConvergenceWarning)
 X, y = datasets.load_digits(return_X_y=True)
 X = preprocessing.minmax_scale(X)
 for estimator in MLPClassifier, MLPRegressor:
-    local, remote = (estimator(random_state=0, cluster=cluster).fit(X[::2], y[::2]) for cluster in (None, "127.0.0.1:9000"))
-    assert local.score(X[1::2], y[1::2]) > 0.7
-    assert np.array_equal(local.predict(X), remote.predict(X))
+    assert estimator(random_state=0).fit(X[::2], y[::2]).score(X[1::2], y[1::2]) > 0.7
 """)

@@ -7,7 +7,6 @@
 
 #include "gradmill/error.h"
 #include "ml/gradient/gradient_reference.h"
-#include "ml/network/task.h"
 
 namespace gradmill {
 namespace {
@@ -110,39 +109,6 @@ TEST(NeuralNetwork, GradientMatchesFiniteDifferencesForAllActivations) {
   }
 }
 
-TEST(NeuralNetwork, ATaskThatYieldsAfterEveryStepEqualsALocalFit) {
-  const NetworkProblem<float> problem({{5, 70, 3}}, 51);
-  std::stop_source yield;
-  yield.request_stop();
-  for (const NetworkFitOptions& options :
-       {NetworkFitOptions{
-            .dropout = 0.2, .batch_size = 16, .patience = 2, .validation_rows = {1, 5, 7, 20, 50}},
-        NetworkFitOptions{.solver = Solver::kSgd,
-        .schedule = RateSchedule::kAdaptive,
-        .batch_size = 16,
-        .shuffle = false,
-        .patience = 1,
-        .tolerance = 1}}) {
-    NeuralNetwork<float> local(problem.spec, 3);
-    NeuralNetwork<float> remote = local;
-    NetworkFitState<float> state;
-    const NetworkTask task = local.make_task(problem.data(), options, state);
-    local.fit(problem.data(), options, state);
-    ASSERT_TRUE(state.history.converged);
-    ASSERT_NE(local.parameters(), remote.parameters());
-
-    std::string fit = task.fit;
-    for (std::uint64_t step = 0; step < state.history.steps; ++step) {
-      ASSERT_FALSE(ml::summarize_network_fit(fit).finished);
-      fit = ml::run_network_task(task.data, fit, {.yield = yield.get_token()}).fit;
-    }
-    EXPECT_LE(fit.size(), ml::summarize_network_fit(task.fit).bytes_max);
-    EXPECT_TRUE(fit == local.make_task(problem.data(), options, state).fit);
-    EXPECT_EQ(remote.load_result(fit).history.losses, state.history.losses);
-    EXPECT_EQ(remote.parameters(), local.parameters());
-  }
-}
-
 TEST(NeuralNetwork, RejectsInconsistentArguments) {
   EXPECT_THROW(NeuralNetwork<float>({{4, 0, 2}}, 1), Error);
   NetworkProblem<float> problem({{4, 2}}, 6);
@@ -153,13 +119,6 @@ TEST(NeuralNetwork, RejectsInconsistentArguments) {
   EXPECT_THROW(network.fit(problem.data(), {.batch_size = 0}, state), Error);
   EXPECT_THROW(network.fit(problem.data(), {.validation_rows = {6}}, state), Error);
   EXPECT_THROW(network.fit(problem.data(), {.validation_rows = {2, 1}}, state), Error);
-
-  NetworkTask task = network.make_task(problem.data(), {}, state);
-  for (std::size_t size = 0; size < task.data.size(); ++size) {
-    EXPECT_THROW((void)ml::run_network_task(task.data.substr(0, size), task.fit, {}), Error);
-  }
-  task.fit[task.fit.size() / 2] ^= 1;
-  EXPECT_THROW((void)ml::summarize_network_fit(task.fit), Error);
 
   problem.labels[3] = 2;
   EXPECT_THROW(network.fit(problem.data(), {}, state), Error);

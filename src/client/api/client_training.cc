@@ -76,14 +76,4 @@ TrainResult Client::train_images(std::span<const InputItem> images,
       options_, stop_, engine::training_input(images, options), options);
 }
 
-std::string Client::fit_network(NetworkTask task,
-                                const engine::ProgressCallback& on_progress) const {
-  const Blob data = make_blob(std::move(task.data));
-  const Blob fit = make_blob(std::move(task.fit));
-  const JobSpecification specification = {NetworkPlan{fit.ref}, {data.ref}};
-  const client::RemoteResult remote = client::run_remote_job(
-      options_, stop_, {specification, {data, fit}}, status_reporter(on_progress));
-  return std::string(*remote.output.bytes);
-}
-
 }  // namespace gradmill

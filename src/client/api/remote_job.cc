@@ -116,9 +116,7 @@ RemoteResult run_remote_job(const ClientOptions& options,
           request.with_tasks = true;
         });
       }
-      const BlobRef output = job.specification.network() != nullptr
-                                 ? wire::weights_ref(status)
-                                 : wire::blob_from(find_job_model(link, id).file, "the model");
+      const BlobRef output = wire::blob_from(find_job_model(link, id).file, "the model");
       RemoteResult result = {
           std::move(status),
           link.get_blob(output),

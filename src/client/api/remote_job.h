@@ -30,7 +30,7 @@ void apply_job_command(CoordinatorClient& link,
 
 struct RemoteResult {
   wire::JobStatus status;
-  Blob output;  ///< The model file, or the finished fit of a NetworkPlan.
+  Blob output;  ///< The model file.
   table::Schema schema;
 };
 

@@ -67,10 +67,6 @@ int run(const JobOutputRequest& request, CoordinatorClient& link, const Console&
   if (details.status.__isset.prediction) {
     return write_predictions(request, details, link, console);
   }
-  if (details.status.kind == "network") {
-    throw invalid_input("job " + id +
-                        " has no model file: its result goes to the program that submitted it");
-  }
   if (request.output.empty()) {
     throw invalid_input("--output is required: job " + id + " trains a model; see " +
                         program_name() + " job output --help");

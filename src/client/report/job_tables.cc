@@ -81,10 +81,6 @@ Properties properties_of(const JobSpecification& job) {
   if (job.prediction()) {
     return properties_of(*job.prediction(), job.shards.size());
   }
-  if (job.network()) {
-    return {{"initial fit", job.network()->fit.digest.hex()},
-            {"data", job.shards.at(0).digest.hex()}};
-  }
   if (job.source()) {
     return {job.source()->options.begin(), job.source()->options.end()};
   }
@@ -190,10 +186,6 @@ Properties properties_of(const wire::JobStatus& job) {
 ordered_json as_json(const JobSpecification& job) {
   if (job.prediction()) {
     return plan_to_json(job);
-  }
-  if (job.network()) {
-    return {{"fit_sha256", job.network()->fit.digest.hex()},
-            {"data_sha256", job.shards.at(0).digest.hex()}};
   }
   if (job.source()) {
     return {{"options", job.source()->options}};

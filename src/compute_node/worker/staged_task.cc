@@ -62,8 +62,7 @@ job::RunResult StagedTask::run(job::TaskRunner& runner, const job::TaskControl& 
   }
   const job::TaskResources resources = {
       .shard = [this] { return decoded_shard(); },
-      .model = [this] { return model_ != nullptr ? model_ : caches_.models.put(input_.weights); },
-      .shard_bytes = [this] { return shard_.bytes; }};
+      .model = [this] { return model_ != nullptr ? model_ : caches_.models.put(input_.weights); }};
   job::RunResult outcome = runner.run(key_, input_, resources, control);
   if (outcome.state == TaskState::kCancelled) {
     outcome.result = {};

@@ -8,7 +8,6 @@
 
 #include "base/error.h"
 #include "engine/pipeline/preparer.h"
-#include "ml/network/task.h"
 #include "ml/train_shard.h"
 #include "ml/training/server_optimizer.h"
 #include "model/evaluation/trained_model.h"
@@ -156,9 +155,6 @@ JobAdded admit_job(const std::string& id,
   } else if (const PredictionPlan* const plan = specification->prediction();
              plan != nullptr && !plan->source) {
     rows = checked_rows(*plan, specification->shards, load);
-  } else if (const NetworkPlan* const network = specification->network()) {
-    rows = {ml::check_network_task(*load(specification->shards.front()).bytes,
-                                   *load(network->fit).bytes)};
   } else {
     engine::check_source(*specification, load);
   }

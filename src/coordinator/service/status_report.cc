@@ -145,8 +145,7 @@ wire::RoundReport report_round(const RoundReport& round) {
 std::optional<BlobRef> result_weights(const Job& job) {
   const auto found = job.durable.outputs.find(job::kWeightsOutput);
   const JobSpecification& specification = *job.definition.specification;
-  if ((specification.rounds() == nullptr && specification.network() == nullptr) ||
-      found == job.durable.outputs.end()) {
+  if (specification.rounds() == nullptr || found == job.durable.outputs.end()) {
     return std::nullopt;
   }
   return found->second;

@@ -27,9 +27,6 @@ void check_submit_options(const SubmitOptions& options, const JobSpecification& 
           "a prediction job does not register a model and can only name the model that it uses");
     }
   }
-  if (specification.network() != nullptr && !options.model.empty()) {
-    throw invalid_input("a network job cannot register a model");
-  }
   if (options.output != StoredOutput()) {
     require_input(specification.prediction() != nullptr,
                   "only a prediction job writes a stored file");

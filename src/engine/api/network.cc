@@ -6,7 +6,6 @@
 #include "engine/api/api_access.h"
 #include "ml/gradient/batch_threads.h"
 #include "ml/network/checks.h"
-#include "ml/network/codec.h"
 #include "ml/network/fit.h"
 #include "ml/network/packed_network.h"
 #include "ml/numerics/split_mix.h"
@@ -118,22 +117,6 @@ void NeuralNetwork<T>::fit(const NetworkData<T>& data,
   });
   set_parameters(training.parameters);
   state = std::move(training.state);
-}
-
-template <class T>
-NetworkTask NeuralNetwork<T>::make_task(const NetworkData<T>& data,
-                                        const NetworkFitOptions& options,
-                                        const NetworkFitState<T>& state) const {
-  const ml::NetworkFit<T> training = {spec(), parameters(), options, state};
-  ml::check_network_fit(training, data);
-  return {ml::NetworkCodec<T>::encode_data(data), ml::NetworkCodec<T>::encode_fit(training)};
-}
-
-template <class T>
-NetworkFitState<T> NeuralNetwork<T>::load_result(std::string_view result) {
-  ml::NetworkFit<T> training = ml::NetworkCodec<T>::decode_fit(result);
-  packed_ = std::make_shared<Packed>(training.spec, training.parameters);
-  return std::move(training.state);
 }
 
 template class NeuralNetwork<float>;

@@ -4,7 +4,6 @@
 
 #include "base/overload.h"
 #include "job/kinds/ensemble_kind.h"
-#include "job/kinds/network_kind.h"
 #include "job/kinds/prediction_kind.h"
 #include "job/kinds/preparation_kind.h"
 #include "job/kinds/rounds_kind.h"
@@ -46,8 +45,7 @@ Commit initial_commit(const Definition& definition, const BlobLoader& load) {
         return Commit{{.kind = "prediction",
                        .rows = std::reduce(rows.begin(), rows.end()),
                        .batch_rows = plan.batch_rows}};
-      },
-      [&](const NetworkPlan& plan) { return initial_network_commit(load(plan.fit)); }};
+      }};
   return std::visit(create, definition.specification->plan);
 }
 
@@ -68,8 +66,7 @@ std::unique_ptr<Kind> make_kind(const Definition& definition,
       [&](const PredictionPlan& plan) {
         return plan.source ? make_workflow_kind(definition, state, services.preparer)
                            : make_prediction_kind(definition, state);
-      },
-      [&](const NetworkPlan&) { return make_network_kind(definition, state); }};
+      }};
   return std::visit(create, definition.specification->plan);
 }
 

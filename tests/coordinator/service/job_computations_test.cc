@@ -46,7 +46,7 @@ class JobComputationsTest : public testing::Test {
 
   void submit(ComputationBody body) {
     body_ = std::move(body);
-    const JobSpecification without_model = {NetworkPlan(), {}};
+    const JobSpecification without_model = {SourcePlan(), {}};
     const job::Definition definition{std::make_shared<const JobSpecification>(without_model), {}};
     scheduler_.handle([&](TimePoint now) { return scheduler_->submit({"job", definition}, now); });
     scheduler_.handle([&](TimePoint now) { return scheduler_->saved(1, now); });

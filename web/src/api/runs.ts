@@ -13,7 +13,7 @@ export interface Run {
   columns?: Api["ModelColumns"];
 }
 
-export const hasFits = (job?: Job) => ["ensemble", "search", "cnn", "network"].includes(job?.kind ?? "");
+export const hasFits = (job?: Job) => ["ensemble", "search", "cnn"].includes(job?.kind ?? "");
 
 /** Fetches a job and appends its new rounds to `before`. Sets `round` to the last finished round. */
 export async function followJob(job_id: string, before?: Job, with_tasks = hasFits(before)): Promise<Job> {

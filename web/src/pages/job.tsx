@@ -35,7 +35,7 @@ function Controls({ job }: Props) {
       unwrap(api.DELETE("/api/v1/jobs/{job_id}", jobParams(job.job_id))).then(() => (location.hash = link("jobs"))),
     );
   const isPaused = job.state === "paused";
-  const hasModel = job.ended && job.kind !== "network" && job.finished.some((round) => round.validation_error != null);
+  const hasModel = job.ended && job.finished.some((round) => round.validation_error != null);
   const table = loadStored<string>(`table of ${job.job_id}`);
   return (
     <>

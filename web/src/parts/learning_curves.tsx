@@ -87,12 +87,9 @@ export function LearningCurves({ job, metric }: { job: Api["JobStatus"]; metric:
   const leader = job.leaderboard?.candidates[0];
   if (fits[0].curve[0].validation_loss != null)
     return <NetworkCurves curve={fits[0].curve} chosen={metric} kept={leader?.kept_epoch} />;
-  const hasFolds = job.kind !== "network";
   const highlighted = fits.find(({ fit, task }) => (chosen ? fit === +chosen : !task));
-  const lines = [
-    { name: leader ? candidateName(leader) : hasFolds ? "leading candidate" : "network", curve: leadingCurve(job) },
-  ];
-  if (hasFolds && highlighted) lines.push({ name: `fit ${highlighted.fit}`, curve: highlighted.curve });
+  const lines = [{ name: leader ? candidateName(leader) : "leading candidate", curve: leadingCurve(job) }];
+  if (highlighted) lines.push({ name: `fit ${highlighted.fit}`, curve: highlighted.curve });
   const chart = (measure: Measure, shown: string) => (
     <Chart
       kind="steps"
@@ -104,15 +101,13 @@ export function LearningCurves({ job, metric }: { job: Api["JobStatus"]; metric:
       format={(value) => metricValue(shown, value)}
     />
   );
-  const loss = chart("training_loss", "training_loss");
-  if (!hasFolds) return <Card title="Learning curves">{loss}</Card>;
   return (
     <Card
       title="Learning curves"
       hint="Each grey line is one fit, validated on its held-out fold. The leading candidate is averaged over its folds."
     >
       <div class="pair">
-        {loss}
+        {chart("training_loss", "training_loss")}
         {chart("score", metric)}
       </div>
       <div class="row">

@@ -142,8 +142,6 @@ http::Response download_job_output(Call& call, const wire::GetJobRequest& reques
         .type = kBytes, .headers = {attachment_header(id + suffix)}, .source = stream_of(bytes)};
   };
   require_input(has_ended(job.status.state), "job '" + id + "' has not ended yet");
-  require_input(job.status.kind != "network",
-                "job '" + id + "' returns its result to the program that submitted it");
   if (!job.status.__isset.prediction) {
     const BlobRef file = wire::blob_from(coordinator.results().model(id).file, "the model");
     return attach(".safetensors", coordinator.results().get_blob(file).bytes);
