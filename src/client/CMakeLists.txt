@@ -22,7 +22,7 @@ gradmill_sources(gradmill_client_support
           report/ensemble_profile.cc report/explanation_table.cc report/fault_table.cc report/file_tables.cc
           report/formatting.cc report/job_tables.cc report/json_output.cc report/output_file.cc
           report/metric_output.cc report/model_output.cc report/model_tables.cc report/node_tables.cc
-          report/prediction_report.cc report/profile.cc report/profile_plot.cc report/profile_table.cc
+          report/prediction_report.cc report/profile.cc report/profile_table.cc
           report/progress.cc report/report.cc report/schema_table.cc report/statistics_tables.cc report/table.cc
           report/training_summary.cc
           report/transfer_bar.cc request/command.cc request/common_options.cc request/describe_request.cc

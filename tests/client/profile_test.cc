@@ -1,6 +1,5 @@
 #include "client/report/profile.h"
 
-#include <cstdlib>
 #include <sstream>
 #include <string>
 #include <vector>
@@ -10,7 +9,6 @@
 #include <nlohmann/json.hpp>
 
 #include "client/report/ensemble_profile.h"
-#include "client/report/profile_plot.h"
 #include "client/report/profile_table.h"
 
 namespace gradmill::client {
@@ -70,8 +68,6 @@ TEST(Profile, OverlappingFitsAddUpToSlotTimeWithoutQueueing) {
   EXPECT_THAT(
       text.str(),
       HasSubstr("28.00 s of compute + 2.00 s of transfer = 20.00 s elapsed x 1.50 busy slots"));
-  EXPECT_THAT(plot_script(compute_ensemble_profile(fits), "j"),
-              HasSubstr("\n3 10000.000000 0.000000 0.000000\n"));
 }
 
 TEST(Profile, BreaksDownTotalNodeTime) {
@@ -179,38 +175,6 @@ TEST(ProfileTable, ShowsFirstAndLastRoundsAndAllInJson) {
   EXPECT_EQ(parsed.at("rounds").size(), 30U);
   EXPECT_NEAR(parsed.at("speedup").get<double>(), 1.8, 1e-9);
   EXPECT_DOUBLE_EQ(parsed.at("rounds")[3].at("nodes")[1].at("transfer"), 0.05);
-}
-
-TEST(ProfilePlot, RendersTitleWithSpecialCharacters) {
-  if (std::system("command -v gnuplot >/dev/null") != 0) {
-    GTEST_SKIP() << "gnuplot is not installed";
-  }
-  const wire::GetJobResponse job = job_of({10, 10});
-  std::vector<wire::RoundReport> rounds;
-  for (std::int32_t n = 1; n <= 1000; ++n) {
-    rounds.push_back(round_of(n, 0.01, {task(0, "a:1", 0.009, 0), task(1, "b:1", 0.008, 0.001)}));
-  }
-  const std::string svg =
-      run_gnuplot(plot_script(compute_profile(job, {}, rounds), "it's $(a) \"title\" `of` %d <x>"));
-  EXPECT_THAT(svg, HasSubstr("</svg>"));
-  EXPECT_THAT(svg, HasSubstr("it's $(a) \"title\" `of` %d &lt;x>"));
-  for (const char* const part :
-       {"node a:1", "node b:1", "coordinator", "computing", "averaging", "validating"}) {
-    EXPECT_THAT(svg, HasSubstr(part));
-  }
-}
-
-TEST(ProfilePlot, TitlesCannotInjectCommands) {
-  const wire::GetJobResponse job = job_of({10});
-  const std::vector<wire::RoundReport> rounds = {
-      round_of(1, 0.01, {task(0, "a'\n!x `x`:1", 0.009, 0)})};
-  const std::string script = plot_script(compute_profile(job, {}, rounds), "job\nsystem 'x'");
-  EXPECT_THAT(script, HasSubstr("title 'job\\x0asystem ''x''' noenhanced\n"));
-  EXPECT_THAT(script, HasSubstr("set title 'node a''\\x0a!x `x`:1' noenhanced\n"));
-}
-
-TEST(ProfilePlot, ThrowsIfGnuplotFails) {
-  EXPECT_ANY_THROW(static_cast<void>(run_gnuplot("plot nonsense nonsense\n")));
 }
 
 }  // namespace

@@ -62,13 +62,9 @@ TEST(JobVerbs, ShowWhatHappenedToAJob) {
 }
 
 TEST(JobVerbs, ProfileAccountsForAllTime) {
-  if (std::system("command -v gnuplot >/dev/null") != 0) {
-    GTEST_SKIP() << "gnuplot is not installed";
-  }
   const Cluster cluster;
   ASSERT_EQ(hash_of(cluster.train(with(short_job(), {"--id", "one"}))).size(), 64U);
-  const ScratchDirectory directory;
-  const json profile = cluster.ask({"job", "show", "one", "--plot", directory.path("one.svg")});
+  const json profile = cluster.ask({"job", "show", "one", "--profile"});
   ASSERT_EQ(profile.at("rounds").size(), 2U);
   EXPECT_NEAR(
       profile.at("compute_share").get<double>() + profile.at("transfer_share").get<double>() +
@@ -79,15 +75,12 @@ TEST(JobVerbs, ProfileAccountsForAllTime) {
   EXPECT_GT(profile.at("baseline_rows_per_s"), 0);
   // All rows of the letters' training shards, 10 times in each of 2 rounds.
   EXPECT_EQ(profile.at("rows"), 16500 * 10 * 2);
-  std::ifstream plot(directory.path("one.svg"));
-  std::stringstream svg;
-  svg << plot.rdbuf();
-  EXPECT_NE(svg.str().find("</svg>"), std::string::npos);
 
   const Ended table = cluster.client({"job", "show", "one", "--profile"});
   EXPECT_EQ(table.code, 0) << table.err;
   EXPECT_NE(table.out.find("speed-up "), std::string::npos) << table.out;
-  EXPECT_EQ(cluster.client({"job", "show", "one", "--plot", "one.png"}).code, 2);
+  EXPECT_NE(cluster.client({"job", "show", "one", "--plot", "a.svg"}).err.find("use --profile"),
+            std::string::npos);
   EXPECT_EQ(cluster.client({"job", "show", "none", "--profile"}).code, 6);
 }
 

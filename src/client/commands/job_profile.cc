@@ -7,12 +7,9 @@
 
 #include "base/error.h"
 #include "client/commands/job_reference.h"
-#include "client/commands/staging.h"
 #include "client/link/lookups.h"
 #include "client/report/ensemble_profile.h"
-#include "client/report/output_file.h"
 #include "client/report/profile.h"
-#include "client/report/profile_plot.h"
 #include "client/report/profile_table.h"
 #include "client/report/report.h"
 #include "protocol/specification_codec.h"
@@ -37,12 +34,11 @@ std::vector<wire::RoundReport> fetch_round_reports(CoordinatorClient& link,
   }
 }
 
-void show_profile(const ProfileOptions& options,
+void show_profile(const std::string& reference,
                   CoordinatorClient& link,
                   const Console& console,
                   Format format) {
-  check_writable("--plot", options.plot);
-  const std::string id = resolve_job_id(options.job, link);
+  const std::string id = resolve_job_id(reference, link);
   const wire::GetJobResponse job = find_job(link, id);
   if (job.status.__isset.prediction) {
     throw invalid_input("job " + id + " is a prediction job; only training jobs have a profile");
@@ -51,20 +47,13 @@ void show_profile(const ProfileOptions& options,
   const JobSpecification specification = decode_specification(job.specification);
   require_input(finished.is_ensemble() || specification.rounds() != nullptr,
                 "job " + id + " has not started training");
-  const JobProfile profile =
-      finished.is_ensemble() ? compute_ensemble_profile(finished.rounds)
-                             : compute_profile(job, specification.rounds()->rule, finished.rounds);
-  if (!options.plot.empty()) {
-    if (profile.rounds.empty()) {
-      throw invalid_input("--plot: job " + id + " has not completed a round yet");
-    }
-    const std::string svg = run_gnuplot(plot_script(profile, "job " + id));
-    console.notify("plot saved to ", save_output(options.plot, link, console, svg));
-  }
   if (finished.is_ensemble()) {
     write_ensemble_profile(console.out, id, finished.rounds, format);
   } else {
-    write_profile(console.out, job, profile, format);
+    write_profile(console.out,
+                  job,
+                  compute_profile(job, specification.rounds()->rule, finished.rounds),
+                  format);
   }
 }
 

@@ -10,14 +10,9 @@
 
 namespace gradmill::client {
 
-struct ProfileOptions {
-  std::string job;   ///< A job id, or `latest`.
-  std::string plot;  ///< The path of the SVG plot to write, or empty for no plot.
-};
-
-/// Prints a timing breakdown of a training job's completed rounds, and optionally plots it. Throws
-/// Error(kInvalidInput) for a prediction job.
-void show_profile(const ProfileOptions& options,
+/// Prints a timing breakdown of the completed rounds of a training job, given its id or `latest`.
+/// Throws Error(kInvalidInput) for a prediction job.
+void show_profile(const std::string& reference,
                   CoordinatorClient& link,
                   const Console& console,
                   Format format);

@@ -87,21 +87,22 @@ void add_job_show_arguments(CommandLine& line) {
   add_job_argument(line);
   line.flag("--explain", "show which nodes run the job's tasks, and why others do not")
       .flag("--profile", "show a timing breakdown and the parallel speed-up")
-      .option("--plot", "FILE", "", "plot the timing breakdown to an SVG file");
+      .visibility(program::Visibility::kHidden)
+      .option("--plot", "FILE", std::nullopt, "")
+      .visibility(program::Visibility::kCommon);
 }
 
 Query show_job(const Arguments& given) {
   const std::string& job = given.text(kJob);
-  const std::string& plot = given.text("--plot");
-  if (given.flag("--explain") && (given.flag("--profile") || !plot.empty())) {
-    throw_conflict("--explain", given.flag("--profile") ? "--profile" : "--plot");
+  require_input(!given.given("--plot"),
+                "--plot: was withdrawn; use --profile, the job's timeline in the web UI, or the "
+                "CSV file of train --timing");
+  if (given.flag("--explain") && given.flag("--profile")) {
+    throw_conflict("--explain", "--profile");
   }
-  if (given.given("--plot") && !plot.ends_with(".svg")) {
-    throw invalid_input("--plot: '" + plot + "' does not end with .svg");
-  }
-  if (given.flag("--profile") || !plot.empty()) {
-    return [options = ProfileOptions{job, plot}](auto& link, auto& console, Format format) {
-      show_profile(options, link, console, format);
+  if (given.flag("--profile")) {
+    return [job](auto& link, auto& console, Format format) {
+      show_profile(job, link, console, format);
     };
   }
   if (given.flag("--explain")) {

@@ -25,6 +25,34 @@ void add_fit(NodeProfile& node, const wire::TaskReport& task) {
   node.transfer += task.transfer;
 }
 
+/// Sums the compute and transfer times per node. Rates, shares and waiting times stay zero.
+JobProfile compute_ensemble_profile(const std::vector<wire::RoundReport>& fits) {
+  std::map<std::string, NodeProfile> totals;
+  for (const wire::RoundReport& fit : fits) {
+    for (const wire::TaskReport& task : fit.tasks) {
+      totals[task.node].node = task.node;
+      add_fit(totals[task.node], task);
+    }
+  }
+  JobProfile profile;
+  for (const wire::RoundReport& fit : fits) {
+    profile.seconds += fit.seconds;  // The time since the previous fit's report.
+    profile.aggregate += fit.aggregate;
+    profile.validate += fit.validate;
+    profile.rounds.push_back({fit.round, fit.seconds, fit.aggregate, fit.validate, {}});
+    for (const auto& [address, total] : totals) {
+      NodeProfile& node = profile.rounds.back().nodes.emplace_back(NodeProfile{.node = address});
+      if (!fit.tasks.empty() && fit.tasks.front().node == address) {
+        add_fit(node, fit.tasks.front());
+      }
+    }
+  }
+  for (const auto& [address, total] : totals) {
+    profile.nodes.push_back(total);
+  }
+  return profile;
+}
+
 struct SlotTime {
   double compute = 0;
   double transfer = 0;
@@ -76,33 +104,6 @@ nlohmann::ordered_json ensemble_to_json(const std::string& job,
 }
 
 }  // namespace
-
-JobProfile compute_ensemble_profile(const std::vector<wire::RoundReport>& fits) {
-  std::map<std::string, NodeProfile> totals;
-  for (const wire::RoundReport& fit : fits) {
-    for (const wire::TaskReport& task : fit.tasks) {
-      totals[task.node].node = task.node;
-      add_fit(totals[task.node], task);
-    }
-  }
-  JobProfile profile;
-  for (const wire::RoundReport& fit : fits) {
-    profile.seconds += fit.seconds;  // The time since the previous fit's report.
-    profile.aggregate += fit.aggregate;
-    profile.validate += fit.validate;
-    profile.rounds.push_back({fit.round, fit.seconds, fit.aggregate, fit.validate, {}});
-    for (const auto& [address, total] : totals) {
-      NodeProfile& node = profile.rounds.back().nodes.emplace_back(NodeProfile{.node = address});
-      if (!fit.tasks.empty() && fit.tasks.front().node == address) {
-        add_fit(node, fit.tasks.front());
-      }
-    }
-  }
-  for (const auto& [address, total] : totals) {
-    profile.nodes.push_back(total);
-  }
-  return profile;
-}
 
 void write_ensemble_profile(std::ostream& to,
                             const std::string& job,

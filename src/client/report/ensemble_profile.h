@@ -11,10 +11,6 @@
 
 namespace gradmill::client {
 
-/// Returns the compute and transfer times per fit and node, and the elapsed time. `fits` must
-/// include task reports. Row counts, rates, shares and waiting times stay zero.
-[[nodiscard]] JobProfile compute_ensemble_profile(const std::vector<wire::RoundReport>& fits);
-
 /// Prints the times of each fit and node, and the mean number of busy slots. A queued fit occupies
 /// no slot, so queueing time is shown per fit but is not part of any total.
 void write_ensemble_profile(std::ostream& to,
