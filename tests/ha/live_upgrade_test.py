@@ -1,4 +1,4 @@
-"""Upgrades running clusters of version 0.2 by the steps of docs/how-to/upgrade.md."""
+"""Upgrades running clusters of version 0.3 by the steps of docs/how-to/upgrade.md."""
 
 import os
 import pathlib
@@ -14,7 +14,7 @@ from servers import PostgreSQL, wait_until
 from servers.process import ROOT
 
 PREVIOUS = pathlib.Path(os.environ.get("GRADMILL_PREVIOUS_BIN", ROOT / "build/previous/bin"))
-DATA = ROOT / "tests/data/version-0.2"
+DATA = ROOT / "tests/data/models-0.3"
 ROWS = 300
 
 
@@ -31,6 +31,7 @@ class Contents:
         client("model", "promote", "table@1", "--alias", "stable", "--force")
         client("model", "import", DATA / "images-head.safetensors", "--model", "images")
         self.weights = client(*training(3), "--id", "rounds")["parameters_sha256"]
+        self.long_weights = client(*training(1000))["parameters_sha256"]
         prediction = ["job", "submit", "predict", "--model", "table", "--data", "rows.csv"]
         client(*prediction, "--id", "finished-prediction")
         self.finished = self.finished_work()
@@ -65,12 +66,12 @@ class Contents:
         expect(self.finished_work(), self.finished)
         expect(client("job", "show", "paused-prediction")["state"], "paused")
         client("job", "resume", "paused-prediction")
+        client("job", "resume", "paused-training")
         client("gc")
         expect(self.finished_work(), self.finished)
         for state in ("paused", "running"):
             expect(self.labels(f"{state}-prediction"), self.finished["labels"])
-            job = client("job", "show", f"{state}-training")
-            expect((job["state"], job["reason"]), ("cancelled", "upgraded"))
+            expect(client("job", "follow", f"{state}-training")["parameters_sha256"], self.long_weights)
         expect([row["label"] for row in client("predict", "images", DATA / "images")["predictions"]], ["blue", "green", "red"])
         expect(client(*training(3))["parameters_sha256"], self.weights)
         client("model", "rollback", "table")
@@ -101,7 +102,7 @@ class LiveUpgrade(unittest.TestCase):
         node = worker.start(*join)
         ada = {"name": "ada", "password": "password of ada"}
         api.post("/api/v1/users", ada | {"role": "operator"})
-        laptop.gradmill("login", up.address, "--token", head.query("token", "create", "--role", "operator")["token"])
+        laptop.gradmill("login", up.address, "--token", head.query("token", "create", "--user", "ada")["token"])
         contents = Contents(self, head.query, head.directory)
 
         head.gradmill("backup", "before.backup", "--state-dir", state)
@@ -119,7 +120,6 @@ class LiveUpgrade(unittest.TestCase):
         laptop.gradmill("user", "delete", "ada", code=5)
         self.assertEqual(api.post("/api/v1/session", ada)["role"], "operator")
         self.assertIn(b"table.csv", api.request("GET", "/api/v1/audit?limit=1000"))
-        self.replace_logins(head, laptop, up)
 
         up.stop()
         node.stop()
@@ -131,15 +131,6 @@ class LiveUpgrade(unittest.TestCase):
         node.start()
         self.assertEqual(contents.finished_work(), contents.finished)
         self.assertEqual(head.query("job", "show", "paused-training")["state"], "paused")
-
-    def replace_logins(self, head, laptop, up):
-        (old,) = (entry for entry in head.query("token", "list")["logins"] if entry["name"].startswith("operator-"))
-        self.assertFalse(old.get("user"))
-        self.assertIn(old["name"], up.log())
-        head.gradmill("token", "revoke", old["name"])
-        laptop.gradmill("job", "list", code=5)
-        laptop.gradmill("login", up.address, "--token", head.query("token", "create", "--user", "ada")["token"])
-        laptop.gradmill("job", "list")
 
     def test_postgresql_with_a_standby(self):
         postgresql = self.enterContext(PostgreSQL())

@@ -50,8 +50,8 @@ class Upgrade(unittest.TestCase):
             archive.extraction_filter = lambda member, path: member  # The archive is ours.
             archive.extractall(self.place.directory)
 
-    def restore_state(self, version):
-        (self.place.directory / "backup").write_bytes(gzip.decompress((version / "state.backup.gz").read_bytes()))
+    def restore(self, backup):
+        (self.place.directory / "backup").write_bytes(gzip.decompress(backup.read_bytes()))
         self.place.client("restore", "backup", "--state-dir", "state")
 
     def test_state_directory_of_0_3(self):
@@ -59,8 +59,26 @@ class Upgrade(unittest.TestCase):
         self.check_store_of_0_3()
 
     def test_backup_of_0_3(self):
-        self.restore_state(VERSION_03)
+        self.restore(VERSION_03 / "state.backup.gz")
         self.check_store_of_0_3()
+
+    def test_jobs_with_withdrawn_features(self):
+        self.restore(VERSION_03 / "withdrawn.backup.gz")
+        self.place.add_coordinator("--state-dir", self.place.directory / "state")
+        self.place.leader()
+        client = self.place.client
+        jobs = {job["job_id"]: client("job", "show", job["job_id"]) for job in client("job", "list")}
+        for name in "paused", "reading":
+            job = jobs.pop(name)
+            self.assertEqual((job["state"], job["reason"]), ("cancelled", "upgraded"))
+        for name, feature in ("adam", "adam"), ("quorum", "a quorum"), ("continued", "--init-from"), ("first", ""):
+            job = jobs.pop(name)
+            self.assertIn(feature, job["message"])
+            client("job", "output", name, "--output", f"{name}.safetensors")
+            self.assertEqual(client("model", "show", f"{name}.safetensors")["parameters_sha256"], job["parameters_sha256"])
+        (estimator,) = jobs.values()
+        self.assertIn("cluster= of the MLP estimators", estimator["message"])
+        client("gc")
 
     def check_store_of_0_3(self):
         place, client = self.place, self.place.client

@@ -1,89 +1,65 @@
 #include "coordinator/store/job_upgrade.h"
 
-#include <map>
+#include <string>
 
 #include "base/json_text.h"
 #include "base/utc_time.h"
 #include "coordinator/store/blob_refs.h"
 #include "coordinator/store/codec.h"
 #include "coordinator/store/sql/schema.h"
-#include "ml/hyperparameters.h"
 
 namespace gradmill::coordinator::storage {
 namespace {
 
-/// Gives the hyperparameters in an object their current names.
-nlohmann::json with_api_names(const nlohmann::json& object) {
-  nlohmann::json renamed;
-  for (const auto& [key, value] : object.items()) {
-    renamed[ml::api_name(key)] = value;
+constexpr const char* kJobFormat = "3";
+
+/// Makes a specification readable. Returns the withdrawn feature that it used, if any.
+std::string remove_withdrawn_feature(nlohmann::json& specification) {
+  if (specification.contains("network")) {  // A SourcePlan has no result to fetch either.
+    specification["source"] = {{"manifest", specification["network"].at("fit")}};
+    specification.erase("network");
+    return "cluster= of the MLP estimators";
   }
-  return renamed;
+  if (specification.contains("rounds")) {
+    nlohmann::json& plan = specification["rounds"];
+    if (plan.at("server_optimizer") == "adam") {
+      plan["server_optimizer"] = "momentum";
+      return "the server optimiser adam, shown as momentum";
+    }
+    return plan.value("quorum", 0) > 0 ? "a quorum" : "";
+  }
+  const nlohmann::json plan = specification.value("ensemble", nlohmann::json::object());
+  const bool has_weights = !plan.value("initial_weights", nlohmann::json()).is_null();
+  return has_weights && plan.value("runtime", "").empty() ? "--init-from" : "";
 }
 
-/// Version 0.2 had one plan for both strategies, and listed an ensemble's shard once per fit.
-void split_training_plan(nlohmann::json& job) {
-  nlohmann::json& specification = job.at("specification");
-  nlohmann::json plan = with_api_names(specification.at("training"));
-  specification.erase("training");
-  plan["outliers_removed"] = plan.at("lacks_far_rows");
-  if (plan.value("metric", "") == "f1") {
-    plan["metric"] = "f1_macro";
-  }
-  const nlohmann::json first = plan["network"] = with_api_names(plan.at("rule"));
-  if (first.at("members") == 0) {
-    specification["rounds"] = std::move(plan);
-    return;
-  }
-  plan["search"] = first.at("search");
-  nlohmann::json networks = plan.at("alternatives");
-  networks.insert(networks.begin(), first);
-  for (nlohmann::json& network : networks) {
-    network.update({{"seed", first.at("seed")}, {"search", 0}});
-    plan["candidates"].push_back({{"learner", "mlp"}, {"settings", with_api_names(network)}});
-  }
-  specification["ensemble"] = std::move(plan);
-  for (nlohmann::json* const list : {&specification.at("shards"), &job.at("shard_rows")}) {
-    *list = nlohmann::json::array({list->at(0)});
-  }
+/// Returns whether a job's outputs are those of a workflow, whose stages have changed.
+bool runs_workflow(const JobSpecification& specification) {
+  return specification.source() != nullptr ||
+         (specification.prediction() != nullptr && specification.prediction()->source);
 }
 
-/// The registered versions by their job and its end time.
-using VersionsByJob = std::map<std::pair<std::string, std::int64_t>, ModelVersion>;
-
-void upgrade_job(SqlConnection& sql, const Document& row, const VersionsByJob& versions) try {
+void upgrade_job(SqlConnection& sql, const Document& row) try {
   nlohmann::json document = parse_json(row.content);
-  if (document.contains("digest")) {
+  const std::string feature = remove_withdrawn_feature(document.at("specification"));
+  const auto job = deserialize<JobAdded>(document.dump());
+  if (feature.empty() && !runs_workflow(*job.definition.specification)) {
     return;
   }
-  if (document.at("specification").contains("training")) {
-    split_training_plan(document);
-  }
-  if (document.at("specification").contains("prediction")) {  // RPC dropped this field.
-    nlohmann::json& plan = document["specification"]["prediction"];
-    plan["has_encoder"] =
-        plan.at("backbone").is_null() || plan["backbone"].at("input") == "text_table";
-  }
-  auto job = deserialize<JobAdded>(document.dump());
   auto progress = deserialize<JobProgress>(schema::kProgress.get(sql, row.name).value_or(""));
-  job.digest = job_digest(*job.definition.specification);
-  if (const auto found = versions.find({row.name, progress.ended_ms}); found != versions.end()) {
-    const ModelVersion& version = found->second;
-    job.digest = version.lineage.job_digest;
-    progress.summary.metrics = version.lineage.metrics;
-    progress.summary.quality_warning = version.lineage.warning;
-    add_references(sql, owner::kOutput + row.name, {version.file}, job::kModelOutput);
-    schema::kOutputs.put(sql, {row.name, job::kModelOutput, serialize(version.file)});
-  }
-  if (!has_ended(progress.state) && job.definition.specification->prediction() == nullptr) {
+  if (!has_ended(progress.state)) {
     progress.state = JobState::kCancelled;
     progress.end = {
         "upgraded",
-        "gradmill 0.2 started this job, and this version cannot resume it; submit it again"};
+        "gradmill 0.3 started this job, and this version cannot resume it; submit it again"};
     progress.ended_ms = wall_now_ms();
-    schema::kEntries.remove(sql, row.name);
-    schema::kBlobRefs.remove(sql, owner::kEntry + row.name);
   }
+  progress.end.resumable = false;
+  if (!feature.empty()) {
+    progress.end.message += "; it used a withdrawn feature: " + feature;
+  }
+  schema::kEntries.remove(sql, row.name);
+  schema::kBlobRefs.remove(sql, owner::kEntry + row.name);
   schema::kJobs.put(sql, {row.name, row.number, serialize(job)});
   schema::kProgress.put(sql, {row.name, 0, serialize(progress)});
 } catch (const nlohmann::json::exception&) {
@@ -93,18 +69,13 @@ void upgrade_job(SqlConnection& sql, const Document& row, const VersionsByJob& v
 }  // namespace
 
 void upgrade_jobs(SqlConnection& sql) {
-  if (schema::kSettings.get(sql, "job_format")) {
+  if (schema::kSettings.get(sql, "job_format") == kJobFormat) {
     return;
   }
-  VersionsByJob versions;
-  schema::kModels.scan(sql, [&](const Document& row) {
-    const auto version = deserialize<ModelVersion>(row.content);
-    versions[{version.lineage.job, version.created_ms}] = version;
-  });
   for (const Document& row : schema::kJobs.select(sql, "", {})) {
-    upgrade_job(sql, row, versions);
+    upgrade_job(sql, row);
   }
-  schema::kSettings.put(sql, {"job_format", 0, "2"});
+  schema::kSettings.put(sql, {"job_format", 0, kJobFormat});
 }
 
 }  // namespace gradmill::coordinator::storage
