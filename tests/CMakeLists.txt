@@ -94,7 +94,7 @@ endfunction()
 add_subdirectory(certificates)
 add_subdirectory(mounts)
 if(NOT only_threads)  # Listed early: it has the longest unit test.
-  add_subdirectory(engine)
+  add_subdirectory(pipeline)
 endif()
 add_subdirectory(blob)
 add_subdirectory(job)

@@ -13,7 +13,7 @@ const swaggerUi = {
   },
 };
 
-/** Builds the page of `gradmill evaluate --output` as one file. src/engine embeds it and inserts the data. */
+/** Builds the page of `gradmill evaluate --output` as one file. src/pipeline embeds it and inserts the data. */
 const report = {
   name: "report",
   async generateBundle() {
@@ -40,7 +40,7 @@ const report = {
   },
 };
 
-// File names have no content hash: src/rest embeds the files by name and serves ETags.
+// File names have no content hash: src/serving/rest embeds the files by name and serves ETags.
 export default {
   plugins: [swaggerUi, report],
   esbuild: { legalComments: "inline" },

@@ -6,7 +6,7 @@ gradmill_benchmark(micro_bench fma_peak_bench.cc gradient_bench.cc main.cc predi
 set_source_files_properties(fma_peak_bench.cc PROPERTIES COMPILE_OPTIONS "-O3;-march=native"
                             SKIP_UNITY_BUILD_INCLUSION ON)
 gradmill_compile_together(micro_bench)
-gradmill_link(micro_bench gradmill_engine benchmark::benchmark)
+gradmill_link(micro_bench gradmill_pipeline benchmark::benchmark)
 target_compile_definitions(micro_bench PRIVATE GRADMILL_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 
 add_test(NAME micro_bench_smoke COMMAND micro_bench --benchmark_min_time=0.001)

@@ -4,7 +4,7 @@
 
 #include <benchmark/benchmark.h>
 
-#include "ml/mlp/mlp_member.h"
+#include "ml/learners/mlp/mlp_member.h"
 #include "ml/predictor.h"
 #include "ml/train_shard.h"
 #include "workloads.h"

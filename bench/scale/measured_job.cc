@@ -7,7 +7,7 @@
 
 #include "base/error.h"
 #include "base/spilled_bytes.h"
-#include "engine/pipeline/submission.h"
+#include "pipeline/submission.h"
 
 namespace gradmill::bench {
 
@@ -32,7 +32,7 @@ MeasuredJob::MeasuredJob(const std::string& path,
                          const std::map<std::string, std::string>& options,
                          std::size_t replays)
     : replays_(replays) {
-  engine::StoredFile file = {{"train.csv", 1}, {}};
+  pipeline::StoredFile file = {{"train.csv", 1}, {}};
   std::ifstream stream(path, std::ios::binary);
   require_input(stream.is_open(), "cannot open " + path);
   while (stream.peek() != EOF) {
@@ -42,13 +42,13 @@ MeasuredJob::MeasuredJob(const std::string& path,
     store({ref, share_or_spill(std::move(chunk))});
     file.content.push_back({ref, 0, ref.bytes});
   }
-  const engine::TrainingOptions parsed = engine::parse_training_options(options);
+  const pipeline::TrainingOptions parsed = pipeline::parse_training_options(options);
   require_input(parsed.uses_default_recipe(), "only the default recipe can be replayed");
-  const engine::TrainingJob training =
-      engine::create_training_job(engine::DataPaths{{"store:train.csv"}},
-                                  parsed,
-                                  {.stored_file = [&](const FileRef&) { return file; },
-                                   .stored_blob = std::bind_front(&MeasuredJob::load, this)});
+  const pipeline::TrainingJob training =
+      pipeline::create_training_job(pipeline::DataPaths{{"store:train.csv"}},
+                                    parsed,
+                                    {.stored_file = [&](const FileRef&) { return file; },
+                                     .stored_blob = std::bind_front(&MeasuredJob::load, this)});
   for (const Blob& blob : training.blobs) {
     store(blob);
   }

@@ -1,8 +1,8 @@
 #include "replay.h"
 
-#include "engine/pipeline/preparer.h"
 #include "job/assembly.h"
 #include "ml/learner.h"
+#include "pipeline/preparer.h"
 
 namespace gradmill::bench {
 
@@ -16,7 +16,7 @@ Replay::Replay(MeasuredJob& job, const ClusterModel& cluster)
       scheduler_({},
                  coordinator::make_policy("load-balancing", 1),
                  [this](const job::Definition& definition, const job::DurableState& state) {
-                   const auto preparer = engine::make_preparer({""}, [this](const Blob& blob) {
+                   const auto preparer = pipeline::make_preparer({""}, [this](const Blob& blob) {
                      store(blob);
                      return nullptr;
                    });

@@ -11,7 +11,7 @@
 
 namespace gradmill {
 
-namespace engine {
+namespace pipeline {
 struct ApiAccess;
 }
 
@@ -52,7 +52,7 @@ class Dataset {
   [[nodiscard]] std::vector<std::string> column_names() const;
 
  private:
-  friend struct engine::ApiAccess;
+  friend struct pipeline::ApiAccess;
   struct Impl;
 
   std::shared_ptr<Impl> impl_;  // Null if there are no columns.

@@ -160,7 +160,7 @@ class Model {
                                              const RunOptions& options = {}) const;
 
  private:
-  friend struct engine::ApiAccess;
+  friend struct pipeline::ApiAccess;
   struct Impl;
 
   explicit Model(std::shared_ptr<const Impl> impl);

@@ -20,7 +20,6 @@
 #include "compute_node/command_line/command_line.h"
 #include "compute_node/membership/joiner.h"
 #include "compute_node/worker/worker.h"
-#include "engine/pipeline/preparer.h"
 #include "ml/kernel/kernels.h"
 #include "ml/learner.h"
 #include "model/pretrained/runtime.h"
@@ -28,6 +27,7 @@
 #include "net/rpc/server.h"
 #include "net/rpc/source_address.h"
 #include "net/rpc/tls.h"
+#include "pipeline/preparer.h"
 
 namespace gradmill::node {
 namespace {
@@ -211,7 +211,7 @@ int parse_and_serve(const std::vector<std::string>& words) {
   if (::isatty(STDERR_FILENO) != 0) {
     request->options.log_decision = log_event;
   }
-  engine::register_data_stages();
+  pipeline::register_data_stages();
   return serve(*request);
 }
 

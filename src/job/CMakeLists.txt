@@ -1,6 +1,6 @@
 gradmill_sources(gradmill_model_jobs
-  SOURCES assembly.cc stage.cc task.cc task_runner.cc model_evaluation.cc progress_meter.cc
-          kinds/batches.cc kinds/ensemble_kind.cc kinds/ensemble_progress.cc kinds/kinds.cc
-          kinds/prediction_kind.cc kinds/round_pipeline.cc kinds/rounds_kind.cc
-          kinds/preparation_kind.cc kinds/saved_fit.cc kinds/training_state.cc kinds/training_task.cc
-          kinds/reading_kind.cc kinds/workflow_kind.cc kinds/round_fits.cc kinds/validation_task.cc kinds/whole_fits.cc)
+  SOURCES assembly.cc ensemble/ensemble_kind.cc ensemble/ensemble_progress.cc ensemble/round_fits.cc
+          ensemble/saved_fit.cc ensemble/validation_task.cc ensemble/whole_fits.cc kinds.cc model_evaluation.cc
+          prediction/batches.cc prediction/prediction_kind.cc progress_meter.cc rounds/round_pipeline.cc
+          rounds/rounds_kind.cc rounds/training_state.cc rounds/training_task.cc stage.cc task.cc task_runner.cc
+          workflow/preparation_kind.cc workflow/reading_kind.cc workflow/workflow_kind.cc)

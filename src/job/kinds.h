@@ -7,7 +7,7 @@
 #include <stop_token>
 
 #include "job/kind.h"
-#include "job/preparer.h"
+#include "job/workflow/preparer.h"
 #include "protocol/validation_result.h"
 
 namespace gradmill::evaluation {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/error.h"
-#include "job/kinds/validation_task.h"
+#include "job/ensemble/validation_task.h"
 
 namespace gradmill::job {
 namespace {

@@ -7,7 +7,7 @@
 #include "job/stage.h"
 #include "job/task_output.h"
 #include "ml/ensemble/resumable_fit.h"
-#include "ml/mlp/mlp_learner.h"
+#include "ml/learners/mlp/mlp_learner.h"
 #include "ml/rounds/fit_in_rounds.h"
 #include "model/formats/shard_blob.h"
 #include "model/model.h"

@@ -8,10 +8,10 @@
 #include "base/error.h"
 #include "base/plain_text.h"
 #include "ml/kernel/kernels.h"
-#include "ml/mlp/mlp_learner.h"
-#include "ml/trees/tree_grower.h"
-#include "ml/trees/tree_learner.h"
-#include "ml/vision/cnn_learner.h"
+#include "ml/learners/cnn/cnn_learner.h"
+#include "ml/learners/mlp/mlp_learner.h"
+#include "ml/learners/trees/tree_grower.h"
+#include "ml/learners/trees/tree_learner.h"
 
 namespace gradmill::ml {
 namespace {

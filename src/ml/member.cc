@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <mutex>
 
-#include "ml/mlp/mlp_member.h"
-#include "ml/trees/tree_member.h"
+#include "ml/learners/mlp/mlp_member.h"
+#include "ml/learners/trees/tree_member.h"
 
 namespace gradmill::ml {
 namespace {

@@ -7,8 +7,8 @@
 #include "base/overload.h"
 #include "ml/config_names.h"
 #include "ml/hyperparameters.h"
+#include "ml/learners/mlp/mlp_learner.h"
 #include "ml/metrics/metric.h"
-#include "ml/mlp/mlp_learner.h"
 
 namespace gradmill {
 

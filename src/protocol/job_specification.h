@@ -24,7 +24,7 @@ struct PredictionPlan {
   bool labelled = false;         ///< Whether the rows have true labels. Otherwise all are 0.
   /// The passed-through columns and input errors. Only clients read them.
   std::optional<BlobRef> row_details{};
-  /// If set, the nodes read stored files and write the output as this engine::PredictionSource
+  /// If set, the nodes read stored files and write the output as this pipeline::PredictionSource
   /// says. The job's shards are then the chunks of those files.
   std::optional<BlobRef> source{};
 };
@@ -50,8 +50,8 @@ struct TableOrigin {
 /// A training job that has yet to read its data. It continues with a RoundsPlan or an EnsemblePlan.
 /// Its shards are the blobs that the manifest refers to.
 struct SourcePlan {
-  std::map<std::string, std::string> options{};  ///< For engine::parse_training_options().
-  BlobRef manifest{};                            ///< An engine::Manifest.
+  std::map<std::string, std::string> options{};  ///< For pipeline::parse_training_options().
+  BlobRef manifest{};                            ///< An pipeline::Manifest.
   std::optional<BlobRef> backbone{};  ///< The model file that embeds the images or texts.
   BackboneInfo backbone_info{};
   /// Only nodes with this NodeHello::runtime run the tasks, or with this

@@ -11,11 +11,11 @@
 
 #include "base/durable_file.h"
 #include "base/error.h"
-#include "engine/read/data_set.h"
 #include "job/assembly.h"
 #include "model/exchange/model_format.h"
 #include "model/formats/model_file.h"
 #include "model/formats/small_model.h"
+#include "pipeline/read/data_set.h"
 
 namespace gradmill::client {
 namespace {

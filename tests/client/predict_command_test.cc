@@ -16,7 +16,7 @@
 #include "base/durable_file.h"
 #include "client/commands/commands.h"
 #include "client/fake_coordinator.h"
-#include "engine/predict/prediction_writer.h"
+#include "pipeline/predict/prediction_writer.h"
 
 namespace gradmill::client {
 namespace {
@@ -172,9 +172,9 @@ TEST_F(PredictCommandTest, PrintsErrorInPlaceOfFailedRow) {
       {"error": "the values of the row are too large for the model"}])"));
 }
 
-engine::PredictionWriter writer_to(std::ostream& to,
-                                   const engine::OutputNames& names,
-                                   engine::OutputFormat format) {
+pipeline::PredictionWriter writer_to(std::ostream& to,
+                                     const pipeline::OutputNames& names,
+                                     pipeline::OutputFormat format) {
   return {names, {format}, [&to](std::string_view bytes) { to << bytes; }};
 }
 
@@ -189,10 +189,10 @@ TEST(PredictionOutput, PredictedValuesRoundTripExactly) {
                           .features = 1,
                           .labels = {},
                           .layout = {.target_count = 3}};
-  const engine::OutputNames names(model,
-                                  table::Encoder::plain(1, model.layout.target_count).header());
+  const pipeline::OutputNames names(model,
+                                    table::Encoder::plain(1, model.layout.target_count).header());
   std::ostringstream text;
-  writer_to(text, names, engine::OutputFormat::kText).write({"", values, model.layout});
+  writer_to(text, names, pipeline::OutputFormat::kText).write({"", values, model.layout});
   std::istringstream words(text.str());
   std::string header;
   std::getline(words, header);
@@ -200,7 +200,7 @@ TEST(PredictionOutput, PredictedValuesRoundTripExactly) {
   std::array<std::string, 3> read;
   words >> read[0] >> read[1] >> read[2];
   std::ostringstream object;
-  auto output = writer_to(object, names, engine::OutputFormat::kJson);
+  auto output = writer_to(object, names, pipeline::OutputFormat::kJson);
   output.write({"", values, model.layout});
   output.finish();
   const nlohmann::json reported =
@@ -216,10 +216,10 @@ TEST(PredictionOutput, WritesHeaderOnceWithTheFirstRow) {
   const std::string_view bytes(reinterpret_cast<const char*>(&value), sizeof value);
   ServedModel model;
   model.layout.target_count = 1;
-  const engine::OutputNames names(model,
-                                  table::Encoder::plain(1, model.layout.target_count).header());
+  const pipeline::OutputNames names(model,
+                                    table::Encoder::plain(1, model.layout.target_count).header());
   std::ostringstream text;
-  auto output = writer_to(text, names, engine::OutputFormat::kText);
+  auto output = writer_to(text, names, pipeline::OutputFormat::kText);
   output.write({"", "", model.layout});
   EXPECT_EQ(text.str(), "");
   output.write({"", bytes, model.layout});

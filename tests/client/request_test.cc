@@ -10,15 +10,15 @@
 #include "base/program/arguments.h"
 #include "base/program/scoped_variable.h"
 #include "client/parse_error.h"
-#include "engine/options/preset.h"
 #include "ml/config_names.h"
 #include "ml/other_value.h"
+#include "pipeline/options/preset.h"
 
 namespace gradmill::client {
 namespace {
 
-using engine::Preset;
-using engine::presets;
+using pipeline::Preset;
+using pipeline::presets;
 
 Words positional_args(const Words& more = {}) {
   Words words = {"host", "9000", "data", "3", "75", "24", "0.0001"};

@@ -11,7 +11,7 @@
 #include <gtest/gtest.h>
 
 #include "compute_node/worker/worker.h"
-#include "ml/mlp/mlp_learner.h"
+#include "ml/learners/mlp/mlp_learner.h"
 #include "ml/train_shard.h"
 #include "model/formats/model_file.h"
 #include "model/formats/shard_blob.h"

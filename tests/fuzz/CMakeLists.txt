@@ -22,7 +22,7 @@ gradmill_fuzz(coordinator_processor
   LINK gradmill_coordinator)
 gradmill_fuzz(enrollment LINK gradmill_coordinator)
 gradmill_fuzz(http LINK gradmill_http)
-gradmill_fuzz(job_input LINK gradmill_engine)
+gradmill_fuzz(job_input LINK gradmill_pipeline)
 gradmill_fuzz(json LINK gradmill_coordinator)
 gradmill_fuzz(model_file LINK gradmill_common)
 gradmill_fuzz(multipart LINK gradmill_http)
@@ -30,10 +30,10 @@ gradmill_fuzz(node_list LINK gradmill_common)
 gradmill_fuzz(node_processor SOURCES connection.cc LINK gradmill_node)
 gradmill_fuzz(shard_blob LINK gradmill_common)
 gradmill_fuzz(state_files LINK gradmill_coordinator)
-gradmill_fuzz(table LINK gradmill_engine)
+gradmill_fuzz(table LINK gradmill_pipeline)
 
 # Run by hand when a format or the protocol changes: make_seeds tests/fuzz/seeds
 add_executable(make_seeds EXCLUDE_FROM_ALL make_seeds.cc jobs.cc ../coordinator/store/records.cc)
 target_include_directories(make_seeds PRIVATE "${PROJECT_SOURCE_DIR}/tests")
 target_link_libraries(make_seeds PRIVATE gradmill_coordinator
-                      gradmill_engine gradmill_common gradmill_warnings)
+                      gradmill_pipeline gradmill_common gradmill_warnings)

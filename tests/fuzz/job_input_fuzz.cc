@@ -1,8 +1,8 @@
 // Decodes the input as each document of a job. Whatever is accepted must survive a round trip.
 #include <functional>
 
-#include "engine/read/manifest.h"
 #include "fuzz/target.h"
+#include "pipeline/split/manifest.h"
 #include "protocol/specification_codec.h"
 #include "table/read/formats/parquet_footer.h"
 #include "table/table_codec.h"
@@ -28,7 +28,8 @@ int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace gradmill;
   const std::string_view input = fuzz::text_of(data, size);
   fuzz::check_round_trip(input, decode_specification, encode_specification);
-  fuzz::check_round_trip(input, engine::Manifest::decode, std::mem_fn(&engine::Manifest::encode));
+  fuzz::check_round_trip(
+      input, pipeline::Manifest::decode, std::mem_fn(&pipeline::Manifest::encode));
   fuzz::check_round_trip(input, table::decode_table, table::encode_table);
   fuzz::check_round_trip(input, table::decode_schema, table::encode_schema);
   try {

@@ -6,9 +6,9 @@
 
 #include "base/error.h"
 #include "fuzz/target.h"
-#include "rest/inference/json_rows.h"
-#include "rest/inference/tensor_rows.h"
-#include "rest/json_body.h"
+#include "serving/rest/inference/json_rows.h"
+#include "serving/rest/inference/tensor_rows.h"
+#include "serving/rest/json_body.h"
 #include "wire/json.h"
 
 namespace gradmill::rest {

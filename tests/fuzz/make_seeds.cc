@@ -17,15 +17,15 @@
 #include "base/json_codec.h"
 #include "coordinator/store/codec.h"
 #include "coordinator/store/records.h"
-#include "engine/read/manifest.h"
 #include "fuzz/connection.h"
 #include "fuzz/jobs.h"
-#include "ml/mlp/mlp_learner.h"
-#include "ml/trees/tree_member.h"
+#include "ml/learners/mlp/mlp_learner.h"
+#include "ml/learners/trees/tree_member.h"
 #include "model/formats/item_shard.h"
 #include "model/formats/model_file.h"
 #include "model/formats/shard_blob.h"
 #include "model/formats/small_model.h"
+#include "pipeline/split/manifest.h"
 #include "protocol/portfolio_job.h"
 #include "table/table_codec.h"
 #include "table/table_file.h"
@@ -365,12 +365,14 @@ void write_job_inputs() {
   write(target, "rounds", encode_specification(full_specification()));
   write(target, "ensemble", encode_specification(portfolio_job()));
   const FileContent content = {{shard().ref, 1, 2}};
-  write(target,
-        "table_manifest",
-        engine::Manifest{.files = {{"a.csv"}, {}, {}}, .contents = {{"a.csv", content}}}.encode());
-  write(target,
-        "image_manifest",
-        engine::Manifest{.images = {{"cat/1.png", "cat", content}}, .training_images = 1}.encode());
+  write(
+      target,
+      "table_manifest",
+      pipeline::Manifest{.files = {{"a.csv"}, {}, {}}, .contents = {{"a.csv", content}}}.encode());
+  write(
+      target,
+      "image_manifest",
+      pipeline::Manifest{.images = {{"cat/1.png", "cat", content}}, .training_images = 1}.encode());
   write(target, "table", table::encode_table(table::table_of("x,kind\n1.5,elm\n,ash\n2,elm\n")));
   table::Schema schema;
   schema.columns.resize(1);

@@ -9,9 +9,9 @@
 
 #include <gtest/gtest.h>
 
+#include "api/local/local_executor.h"
 #include "base/overload.h"
 #include "coordinator/scheduler/scheduler.h"
-#include "engine/local/local_executor.h"
 #include "ml/learner.h"
 #include "ml/random_shard.h"
 #include "ml/train_shard.h"
@@ -96,12 +96,12 @@ class CustomKind : public testing::Test {
  protected:
   std::optional<Outcome> execute() {
     LearningRateSweep sweep(state);
-    return engine::execute_locally(sweep, options);
+    return pipeline::execute_locally(sweep, options);
   }
 
   const BlobRef best_rate = make_blob("3").ref;
   DurableState state;
-  engine::ExecutorOptions options = {
+  pipeline::ExecutorOptions options = {
       .run_task =
           [](TaskKey key, const TaskInput& input, const auto&, int) {
             return run_sweep_task(key, input);

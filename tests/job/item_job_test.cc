@@ -6,10 +6,10 @@
 
 #include <gmock/gmock.h>
 
-#include "engine/predict/prediction_job.h"
 #include "job/kind_driver.h"
 #include "ml/parameter_bytes.h"
 #include "model/formats/item_shard.h"
+#include "pipeline/prediction_job.h"
 
 namespace gradmill::job {
 namespace {
@@ -24,8 +24,8 @@ ServedModel image_classifier() {
           .backbone = BackboneInfo{.embedding = 2}};
 }
 
-engine::ItemSet cats_of_sizes(const std::vector<std::size_t>& sizes) {
-  engine::ItemSet items;
+pipeline::ItemSet cats_of_sizes(const std::vector<std::size_t>& sizes) {
+  pipeline::ItemSet items;
   for (const std::size_t size : sizes) {
     items.push_back(
         {std::to_string(items.size()), "cat", [size] { return std::string(size, 'x'); }});
@@ -36,7 +36,7 @@ engine::ItemSet cats_of_sizes(const std::vector<std::size_t>& sizes) {
 class ItemJob : public KindDriver {
  protected:
   void start(const std::vector<std::size_t>& sizes, const PredictionPlan& plan) {
-    const engine::PredictionJob job = engine::make_item_job(cats_of_sizes(sizes), plan);
+    const pipeline::PredictionJob job = pipeline::make_item_job(cats_of_sizes(sizes), plan);
     *specification = job.specification;
     for (const Blob& shard : job.blobs) {
       definition.shard_rows.push_back(formats::view_item_shard(*shard.bytes).items.rows);
@@ -82,10 +82,10 @@ TEST_F(ItemJob, AnItemErrorCountsAsWrongAndKeepsItsCause) {
 }
 
 TEST_F(ItemJob, AnEmbeddingJobIsDistinctAndRequiresFiniteOutput) {
-  start({1}, engine::embedding_plan(image_classifier()));
+  start({1}, pipeline::embedding_plan(image_classifier()));
   EXPECT_NE(
       job_digest(*specification),
-      job_digest(engine::make_item_job(cats_of_sizes({1}), {image_classifier()}).specification));
+      job_digest(pipeline::make_item_job(cats_of_sizes({1}), {image_classifier()}).specification));
   const Task& task = tasks.at({1, 0});
   EXPECT_EQ(task.input.operation, Operation::kEmbed);
   const auto defect = [&](float last) {
@@ -98,7 +98,7 @@ TEST_F(ItemJob, AnEmbeddingJobIsDistinctAndRequiresFiniteOutput) {
 
 TEST(ItemShards, RejectTruncatedAndTrailingBytes) {
   const std::string bytes(
-      *engine::make_item_job(cats_of_sizes({3, 0}), {image_classifier()}).blobs.at(0).bytes);
+      *pipeline::make_item_job(cats_of_sizes({3, 0}), {image_classifier()}).blobs.at(0).bytes);
   EXPECT_THAT(formats::view_item_shard(bytes).names, testing::ElementsAre("0", "1"));
   for (std::size_t size = 0; size < bytes.size(); ++size) {
     EXPECT_THROW(std::ignore = formats::view_item_shard(bytes.substr(0, size)), Error) << size;

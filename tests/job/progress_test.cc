@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-#include "job/kinds/ensemble_progress.h"
+#include "job/ensemble/ensemble_progress.h"
 #include "job/progress_meter.h"
 
 namespace gradmill::job {

@@ -9,7 +9,7 @@
 
 #include "job/task_runner.h"
 #include "ml/ensemble/fit_record.h"
-#include "ml/mlp/mlp_learner.h"
+#include "ml/learners/mlp/mlp_learner.h"
 #include "ml/random_shard.h"
 #include "model/formats/shard_blob.h"
 

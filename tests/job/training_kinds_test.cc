@@ -7,7 +7,7 @@
 
 #include "job/assembly.h"
 #include "job/kind_driver.h"
-#include "ml/mlp/mlp_learner.h"
+#include "ml/learners/mlp/mlp_learner.h"
 #include "ml/parameter_bytes.h"
 
 namespace gradmill::job {

@@ -7,11 +7,11 @@
 
 #include "base/binary_codec.h"
 #include "base/checksum.h"
+#include "ml/learners/cnn/cnn_learner.h"
+#include "ml/learners/cnn/epoch_history.h"
+#include "ml/learners/cnn/image_shard.h"
 #include "ml/parameter_bytes.h"
 #include "ml/rounds/fit_in_rounds.h"
-#include "ml/vision/cnn_learner.h"
-#include "ml/vision/epoch_history.h"
-#include "ml/vision/image_shard.h"
 
 namespace gradmill::ml {
 namespace {

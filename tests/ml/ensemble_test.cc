@@ -11,7 +11,7 @@
 
 #include "ml/ensemble/member.h"
 #include "ml/gradients.h"
-#include "ml/mlp/mlp_member.h"
+#include "ml/learners/mlp/mlp_member.h"
 #include "ml/parameter_bytes.h"
 #include "ml/plain_forward.h"
 #include "ml/predictor.h"

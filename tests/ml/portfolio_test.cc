@@ -11,9 +11,9 @@
 
 #include "base/error.h"
 #include "ml/ensemble/ensemble_selection.h"
-#include "ml/mlp/mlp_learner.h"
-#include "ml/mlp/mlp_member.h"
-#include "ml/mlp/search.h"
+#include "ml/learners/mlp/mlp_learner.h"
+#include "ml/learners/mlp/mlp_member.h"
+#include "ml/learners/mlp/search.h"
 #include "ml/parameter_bytes.h"
 
 namespace gradmill::ml {

@@ -1,7 +1,7 @@
 // Prepares a single network for a Predictor.
 #pragma once
 
-#include "ml/mlp/mlp_member.h"
+#include "ml/learners/mlp/mlp_member.h"
 #include "ml/predictor.h"
 
 namespace gradmill::ml {

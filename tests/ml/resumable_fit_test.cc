@@ -11,7 +11,7 @@
 #include "base/error.h"
 #include "ml/compact_reference.h"
 #include "ml/ensemble/fit_record.h"
-#include "ml/mlp/mlp_learner.h"
+#include "ml/learners/mlp/mlp_learner.h"
 #include "ml/random_shard.h"
 
 namespace gradmill::ml {

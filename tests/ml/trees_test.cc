@@ -8,12 +8,12 @@
 
 #include "base/checksum.h"
 #include "base/error.h"
+#include "ml/learners/trees/tree_grower.h"
+#include "ml/learners/trees/tree_learner.h"
+#include "ml/learners/trees/tree_member.h"
 #include "ml/numerics/exact_math.h"
 #include "ml/numerics/split_mix.h"
 #include "ml/predictor.h"
-#include "ml/trees/tree_grower.h"
-#include "ml/trees/tree_learner.h"
-#include "ml/trees/tree_member.h"
 
 namespace gradmill::ml {
 namespace {

@@ -1,4 +1,4 @@
-gradmill_test(model_test unit SOURCES model_test.cc network_test.cc public_api_test.cc LINK gradmill_engine)
+gradmill_test(model_test unit SOURCES model_test.cc network_test.cc public_api_test.cc LINK gradmill_pipeline)
 
 if(NOT GRADMILL_SANITIZE)
   add_test(NAME ${configuration}.package COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/package_test.sh"

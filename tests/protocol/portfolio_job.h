@@ -1,7 +1,7 @@
 // An ensemble job that uses every field of a portfolio.
 #pragma once
 
-#include "ml/mlp/mlp_learner.h"
+#include "ml/learners/mlp/mlp_learner.h"
 #include "protocol/job_specification.h"
 
 namespace gradmill {

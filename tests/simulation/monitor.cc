@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "job/kinds/saved_fit.h"
+#include "job/ensemble/saved_fit.h"
 #include "simulation/world.h"
 
 namespace gradmill::simulation {

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "base/error.h"
-#include "job/kinds/validation_task.h"
+#include "job/ensemble/validation_task.h"
 #include "job/model_evaluation.h"
 #include "ml/learner.h"
 #include "model/evaluation/trained_members.h"

@@ -13,7 +13,7 @@
 
 #include "base/error.h"
 #include "base/json_text.h"
-#include "ml/mlp/mlp_learner.h"
+#include "ml/learners/mlp/mlp_learner.h"
 #include "ml/other_value.h"
 #include "protocol/portfolio_job.h"
 #include "wire/refusals.h"

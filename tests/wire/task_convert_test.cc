@@ -7,7 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/error.h"
-#include "ml/mlp/mlp_learner.h"
+#include "ml/learners/mlp/mlp_learner.h"
 
 namespace gradmill::wire {
 namespace {

@@ -1,1 +1,1 @@
-"""Trains convolutional networks with PyTorch, for src/ml/vision. Needs the finetune extra."""
+"""Trains convolutional networks with PyTorch, for src/ml/learners/cnn. Needs the finetune extra."""

@@ -1,4 +1,4 @@
-"""The only networks that a worker builds. src/ml/vision/cnn_config.cc lists their sizes."""
+"""The only networks that a worker builds. src/ml/learners/cnn/cnn_config.cc lists their sizes."""
 
 from collections import OrderedDict
 

@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 #include <wire/web_types.h>
 
+#include "api/api_access.h"
 #include "client/api/remote_job.h"
 #include "client/api/session.h"
 #include "client/files/download.h"
@@ -17,8 +18,7 @@
 #include "client/link/promotion.h"
 #include "client/login/login.h"
 #include "client/login/own_cluster.h"
-#include "engine/api/api_access.h"
-#include "engine/predict/prediction_job.h"
+#include "pipeline/prediction_job.h"
 #include "protocol/model_name.h"
 #include "wire/diagnostic_convert.h"
 #include "wire/json.h"
@@ -80,7 +80,7 @@ ServedPredictions Client::predict(const std::string& reference, Dataset data) co
         link, client::find_served_model(link, reference), options_.nodes);
     return ServedPredictions{
         served.signature().labels,
-        engine::predict_table(served, std::move(data), {.threads = 1, .stop = stop_}),
+        pipeline::predict_table(served, std::move(data), {.threads = 1, .stop = stop_}),
         served.signature().encoder.header().target_classes,
         served.signature().decision.positive_class};
   });
@@ -94,7 +94,7 @@ ServedPredictions Client::predict_items(const std::string& reference,
         link, version, options_.nodes, model::Signature::plain(version));
     return ServedPredictions{
         served.signature().labels,
-        engine::predict_input_items(served, items, {.threads = 1, .stop = stop_}),
+        pipeline::predict_input_items(served, items, {.threads = 1, .stop = stop_}),
         {},
         version.positive_class};
   });
@@ -103,13 +103,14 @@ ServedPredictions Client::predict_items(const std::string& reference,
 PredictionResult Client::embed(const std::string& reference,
                                std::span<const InputItem> items) const {
   return client::Session(options_).run(stop_, [&](client::CoordinatorClient& link) {
-    const PredictionPlan plan = engine::embedding_plan(client::find_served_model(link, reference));
+    const PredictionPlan plan =
+        pipeline::embedding_plan(client::find_served_model(link, reference));
     const Predictions embeddings =
         items.empty()
             ? Predictions()
             : client::run_embedding_job(
-                  link, engine::make_item_job(engine::borrow_items(items), plan), options_);
-    return engine::to_prediction_result(embeddings.view(plan.model.layout));
+                  link, pipeline::make_item_job(pipeline::borrow_items(items), plan), options_);
+    return pipeline::to_prediction_result(embeddings.view(plan.model.layout));
   });
 }
 
@@ -182,20 +183,20 @@ std::string Client::model_statistics(const std::string& reference) const {
 
 ModelInput Client::model_input(const std::string& reference) const {
   return client::Session(options_).run(stop_, [&](client::CoordinatorClient& link) {
-    return engine::input_of(client::find_served_model(link, reference).backbone);
+    return pipeline::input_of(client::find_served_model(link, reference).backbone);
   });
 }
 
 Model Client::load_model(const std::string& reference) const {
   return client::Session(options_).run(stop_, [&](client::CoordinatorClient& link) {
     const Blob file = link.get_blob(client::find_served_model(link, reference).file);
-    return engine::ApiAccess::make_model(file.bytes, reference);
+    return pipeline::ApiAccess::make_model(file.bytes, reference);
   });
 }
 
 std::string Client::register_model(const std::string& name, const Model& trained) const {
   return client::Session(options_).run(stop_, [&](client::CoordinatorClient& link) {
-    const SharedBytes bytes = engine::ApiAccess::model_bytes(trained);
+    const SharedBytes bytes = pipeline::ApiAccess::model_bytes(trained);
     const Blob file = {{sha256(*bytes), bytes->size()}, bytes};
     const auto response =
         link.call_with_blob(file, &client::Service::importModel, [&](auto& request) {
@@ -211,11 +212,11 @@ std::string Client::promote_model(const std::string& reference,
                                   const std::string& validation,
                                   bool force) const {
   return client::Session(options_).run(stop_, [&](client::CoordinatorClient& link) {
-    const engine::PromotionOptions options = {.reference = reference,
-                                              .alias = alias,
-                                              .force = force,
-                                              .validation = validation,
-                                              .run = {engine::thread_count({}), stop_}};
+    const pipeline::PromotionOptions options = {.reference = reference,
+                                                .alias = alias,
+                                                .force = force,
+                                                .validation = validation,
+                                                .run = {pipeline::thread_count({}), stop_}};
     if (!validation.starts_with(kStoreScheme)) {
       return json_text_of(client::promote(link, options, validation));
     }
@@ -234,11 +235,11 @@ std::string Client::promote_model_on(const std::string& reference,
       throw Error(ErrorCode::kNotFound,
                   "there is no input for " + version.reference() + "; the alias may have moved");
     }
-    return engine::input_to_evaluate(*found, signature, {});
+    return pipeline::input_to_evaluate(*found, signature, {});
   };
   return client::Session(options_).run(stop_, [&](client::CoordinatorClient& link) {
     return json_text_of(client::promote(
-        link, {reference, alias, false, "the data", {engine::thread_count({}), stop_}}, read));
+        link, {reference, alias, false, "the data", {pipeline::thread_count({}), stop_}}, read));
   });
 }
 

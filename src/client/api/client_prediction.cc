@@ -9,10 +9,10 @@
 #include "client/files/local_file.h"
 #include "client/link/cluster_model.h"
 #include "client/link/lookups.h"
-#include "engine/pipeline/stored_prediction.h"
-#include "engine/predict/stored_output.h"
-#include "engine/read/idx_images.h"
 #include "gradmill/client.h"
+#include "pipeline/predict/stored_output.h"
+#include "pipeline/read/idx_images.h"
+#include "pipeline/stored_prediction.h"
 #include "protocol/specification_check.h"
 #include "table/read/read_table.h"
 #include "wire/job_convert.h"
@@ -21,31 +21,31 @@ namespace gradmill {
 namespace {
 
 /// Reads the local file or directory `path`, which is called `name` in the output and in messages.
-engine::PredictionInput read_job_input(const std::string& path,
-                                       const std::string& name,
-                                       const std::vector<std::string>& keep,
-                                       const ServedModel& model,
-                                       const model::Signature& signature) {
-  engine::PredictionInput input;
+pipeline::PredictionInput read_job_input(const std::string& path,
+                                         const std::string& name,
+                                         const std::vector<std::string>& keep,
+                                         const ServedModel& model,
+                                         const model::Signature& signature) {
+  pipeline::PredictionInput input;
   if (model.backbone && model.backbone->input == InputKind::kImage) {
-    input.items = engine::is_idx_image_file(path, table::local_files())
-                      ? engine::read_idx_images(path, table::local_files())
-                      : engine::list_images({path}, input.warnings);
-    for (engine::Item& image : input.items) {
+    input.items = pipeline::is_idx_image_file(path, table::local_files())
+                      ? pipeline::read_idx_images(path, table::local_files())
+                      : pipeline::list_images({path}, input.warnings);
+    for (pipeline::Item& image : input.items) {
       if (image.name.starts_with(path)) {
         image.name.replace(0, path.size(), name);
       }
     }
   } else if (const std::vector<std::string> files = table::list_table_files(path);
-             engine::reads_table_rows(model, files.front())) {
-    return engine::identified_table_input(
+             pipeline::reads_table_rows(model, files.front())) {
+    return pipeline::identified_table_input(
         signature,
-        table::read_table(files, engine::input_read_options(signature, {}, keep)),
+        table::read_table(files, pipeline::input_read_options(signature, {}, keep)),
         name,
         keep);
   } else {
     for (const std::string& file : files) {
-      std::ranges::move(engine::read_texts(file, signature, {}, input.warnings),
+      std::ranges::move(pipeline::read_texts(file, signature, {}, input.warnings),
                         std::back_inserter(input.items));
     }
   }
@@ -56,9 +56,9 @@ engine::PredictionInput read_job_input(const std::string& path,
 }
 
 /// Reads and shards the input in this process.
-engine::PredictionJob read_prediction_job(const engine::StoredPrediction& request,
-                                          const PredictionPlan& plan,
-                                          client::CoordinatorClient& link) {
+pipeline::PredictionJob read_prediction_job(const pipeline::StoredPrediction& request,
+                                            const PredictionPlan& plan,
+                                            client::CoordinatorClient& link) {
   const client::StagingDirectory staging;
   std::string path = request.path;
   std::string name = request.path;
@@ -72,10 +72,10 @@ engine::PredictionJob read_prediction_job(const engine::StoredPrediction& reques
     }
   }
   const model::Signature signature = client::signature_of(link, plan.model);
-  const engine::PredictionInput input =
+  const pipeline::PredictionInput input =
       read_job_input(path, name, request.keep, plan.model, signature);
   client::drop_unread_files(stored, name, path, plan.model, input);
-  engine::PredictionJob job = engine::make_prediction_job(input, signature, plan);
+  pipeline::PredictionJob job = pipeline::make_prediction_job(input, signature, plan);
   job.inputs = std::move(stored);
   return job;
 }
@@ -88,16 +88,16 @@ AcceptedJob Client::submit_prediction(const std::string& reference,
                                       const PredictionJobOptions& options) const {
   const std::string id = options.id.empty() ? "job-" + random_id(12) : options.id;
   check_job_id(id);
-  const engine::StoredPrediction request = {
+  const pipeline::StoredPrediction request = {
       data,
-      {engine::stored_output_name(output), options.top, options.interval, options.threshold},
+      {pipeline::stored_output_name(output), options.top, options.interval, options.threshold},
       options.keep};
   return client::Session(options_).run(stop_, [&](client::CoordinatorClient& link) {
     const PredictionPlan plan = {.model = client::find_served_model(link, reference),
                                  .labelled = options.labelled};
-    engine::check_stored_output(request.output, plan.model);
-    std::optional<engine::PredictionJob> job =
-        engine::make_stored_prediction_job(request, plan, client::cluster_resolvers(link, {}));
+    pipeline::check_stored_output(request.output, plan.model);
+    std::optional<pipeline::PredictionJob> job =
+        pipeline::make_stored_prediction_job(request, plan, client::cluster_resolvers(link, {}));
     if (!job) {
       job = read_prediction_job(request, plan, link);
     }

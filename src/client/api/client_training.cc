@@ -2,11 +2,11 @@
 #include <memory>
 #include <utility>
 
+#include "api/api_access.h"
 #include "client/api/remote_job.h"
 #include "client/api/session.h"
 #include "client/files/cluster_training.h"
 #include "client/link/lookups.h"
-#include "engine/api/api_access.h"
 #include "gradmill/client.h"
 #include "wire/diagnostic_convert.h"
 #include "wire/leaderboard_convert.h"
@@ -17,13 +17,13 @@
 namespace gradmill {
 namespace {
 
-client::StatusCallback status_reporter(const engine::ProgressCallback& on_progress) {
-  return [show = engine::without_exceptions(on_progress)](const wire::JobStatus& status) {
+client::StatusCallback status_reporter(const pipeline::ProgressCallback& on_progress) {
+  return [show = pipeline::without_exceptions(on_progress)](const wire::JobStatus& status) {
     TrainProgress progress = {wire::progress_from(status)};
     progress.fits = status.kind != "training" ? static_cast<std::uint32_t>(status.rounds) : 1;
     for (const wire::FitStatus& fit : status.fits) {
       if (!fit.curve.empty()) {
-        engine::set_latest_epoch(
+        pipeline::set_latest_epoch(
             progress, static_cast<std::uint32_t>(fit.fit - 1), wire::epoch_from(fit.curve.back()));
       }
     }
@@ -33,17 +33,17 @@ client::StatusCallback status_reporter(const engine::ProgressCallback& on_progre
 
 TrainResult train_through_coordinator(const ClientOptions& cluster,
                                       const std::stop_token& stop,
-                                      engine::TrainingInput input,
+                                      pipeline::TrainingInput input,
                                       const TrainOptions& options) {
-  engine::TrainingOptions parsed = engine::parse_training_options(options.values);
+  pipeline::TrainingOptions parsed = pipeline::parse_training_options(options.values);
   parsed.stop = stop;
   // Planning is slow, so connecting first also reports an unreachable cluster early.
-  const engine::TrainingJob job =
+  const pipeline::TrainingJob job =
       client::Session(cluster).run(stop, [&](client::CoordinatorClient& link) {
         if (parsed.budget.count() > 0) {
           parsed.slots = wire::usable_slots(client::find_nodes(link), cluster.nodes);
         }
-        return engine::create_training_job(
+        return pipeline::create_training_job(
             std::move(input),
             parsed,
             client::cluster_resolvers(link, {.stop = stop}, cluster.nodes));
@@ -51,13 +51,13 @@ TrainResult train_through_coordinator(const ClientOptions& cluster,
   const client::RemoteResult remote =
       client::run_remote_job(cluster, stop, job, status_reporter(options.on_progress));
   TrainResult trained =
-      engine::make_train_result(engine::ApiAccess::make_model(remote.output.bytes, "the model"),
-                                remote.schema,
-                                wire::from_wire(remote.status.quality_warning));
+      pipeline::make_train_result(pipeline::ApiAccess::make_model(remote.output.bytes, "the model"),
+                                  remote.schema,
+                                  wire::from_wire(remote.status.quality_warning));
   trained.leaderboard = wire::from_wire(remote.status.leaderboard);
   for (const wire::RoundReport& fit : remote.status.finished) {
     for (const wire::EpochMetrics& point : fit.tasks.at(0).curve) {
-      engine::add_to_history(wire::epoch_from(point), trained);
+      pipeline::add_to_history(wire::epoch_from(point), trained);
     }
   }
   return trained;
@@ -67,13 +67,13 @@ TrainResult train_through_coordinator(const ClientOptions& cluster,
 
 TrainResult Client::train(Dataset data, const TrainOptions& options) const {
   return train_through_coordinator(
-      options_, stop_, engine::training_input(std::move(data), options), options);
+      options_, stop_, pipeline::training_input(std::move(data), options), options);
 }
 
 TrainResult Client::train_images(std::span<const InputItem> images,
                                  const TrainOptions& options) const {
   return train_through_coordinator(
-      options_, stop_, engine::training_input(images, options), options);
+      options_, stop_, pipeline::training_input(images, options), options);
 }
 
 }  // namespace gradmill

@@ -98,7 +98,7 @@ void apply_job_command(CoordinatorClient& link,
 
 RemoteResult run_remote_job(const ClientOptions& options,
                             const std::stop_token& stop,
-                            const engine::TrainingJob& job,
+                            const pipeline::TrainingJob& job,
                             const StatusCallback& on_status) {
   const std::string id = "job-" + random_id(12);
   const SubmitOptions scheduling = {.priority = {.level = options.priority},
@@ -133,7 +133,7 @@ RemoteResult run_remote_job(const ClientOptions& options,
 }
 
 Predictions run_embedding_job(CoordinatorClient& link,
-                              const engine::PredictionJob& job,
+                              const pipeline::PredictionJob& job,
                               const ClientOptions& options) {
   wire::JobPredictionsRequest page;
   page.job_id = "embed-" + random_id(12);

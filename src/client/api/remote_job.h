@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "client/link/coordinator_client.h"
-#include "engine/plan/training_job.h"
-#include "engine/predict/prediction_job.h"
 #include "gradmill/client.h"
+#include "pipeline/plan/training_job.h"
+#include "pipeline/prediction_job.h"
 #include "protocol/job_specification.h"
 
 namespace gradmill::client {
@@ -38,12 +38,12 @@ struct RemoteResult {
 /// the job. Throws Error(kFailed) if the job does not succeed.
 [[nodiscard]] RemoteResult run_remote_job(const ClientOptions& options,
                                           const std::stop_token& stop,
-                                          const engine::TrainingJob& job,
+                                          const pipeline::TrainingJob& job,
                                           const StatusCallback& on_status);
 
 /// Submits a job and collects its embeddings. Any error, such as an interruption, cancels the job.
 [[nodiscard]] Predictions run_embedding_job(CoordinatorClient& link,
-                                            const engine::PredictionJob& job,
+                                            const pipeline::PredictionJob& job,
                                             const ClientOptions& options);
 
 }  // namespace gradmill::client

@@ -2,26 +2,26 @@
 
 #include "base/program/exit_code.h"
 #include "client/report/schema_table.h"
-#include "engine/pipeline/submission.h"
-#include "engine/plan/folds.h"
-#include "engine/read/data_set.h"
+#include "pipeline/plan/folds.h"
+#include "pipeline/read/data_set.h"
+#include "pipeline/submission.h"
 #include "table/read/read_table.h"
 
 namespace gradmill::client {
 
 int run(const DescribeRequest& request, CoordinatorClient& /*link*/, const Console& console) {
   if (std::optional<table::Schema> images =
-          engine::describe_image_folders({request.tables}, request)) {
+          pipeline::describe_image_folders({request.tables}, request)) {
     label_paths(*images, console);
     write_schema(console.out, *images, request.format);
     return program::kSucceeded;
   }
   table::Table table =
-      table::read_table(engine::find_data_files({request.tables}).training, request.reading);
+      table::read_table(pipeline::find_data_files({request.tables}).training, request.reading);
   table::SchemaOptions options = request.columns;
   options.uses_text = true;  // As the default recipe does.
   table::Schema schema = table::infer_schema(table, options);
-  const Diagnostics suggestions = engine::split_suggestions(table, schema);
+  const Diagnostics suggestions = pipeline::split_suggestions(table, schema);
   schema.warnings.insert(schema.warnings.end(), suggestions.begin(), suggestions.end());
   label_paths(schema, console);
   write_schema(console.out, schema, request.format);

@@ -18,7 +18,7 @@
 #include "client/request/common_options.h"
 #include "client/request/item_options.h"
 #include "client/request/table_options.h"
-#include "engine/evaluate/report.h"
+#include "pipeline/evaluate/report.h"
 
 namespace gradmill::client {
 namespace {
@@ -57,7 +57,7 @@ void add_to_comparison(const NamedModel& named,
                        const EvaluateRequest& request,
                        const Console& console,
                        const model::PredictOptions& options,
-                       engine::ComparisonBuilder& builder) {
+                       pipeline::ComparisonBuilder& builder) {
   const auto loaded = model::load_model(named.file, named.name, model::Probabilities::kAll);
   const model::Signature& signature = loaded->signature();
   ServedModel served;
@@ -110,7 +110,7 @@ std::optional<Request> parse_evaluate(const std::vector<std::string>& words) {
 int run(const EvaluateRequest& request, CoordinatorClient& link, const Console& console) {
   check_writable("--output", request.output);
   const model::PredictOptions options{request.threads.value_or(usable_processors()), console.stop};
-  engine::ComparisonBuilder builder(request.evaluation);
+  pipeline::ComparisonBuilder builder(request.evaluation);
   for (const std::string& name : request.models) {
     add_to_comparison(read_named_model(name, request.is_local, link, console),
                       request,
@@ -118,20 +118,20 @@ int run(const EvaluateRequest& request, CoordinatorClient& link, const Console& 
                       options,
                       builder);
   }
-  const engine::Comparison comparison = std::move(builder).finish();
+  const pipeline::Comparison comparison = std::move(builder).finish();
   console.warn(comparison.warnings);
   const nlohmann::ordered_json report =
-      engine::evaluation_report(comparison,
-                                request.data == "-" ? "stdin" : console.label_paths(request.data),
-                                request.evaluation,
-                                options);
+      pipeline::evaluation_report(comparison,
+                                  request.data == "-" ? "stdin" : console.label_paths(request.data),
+                                  request.evaluation,
+                                  options);
   if (request.format == Format::kJson) {
     write_json(console.out, report);
   } else {
     write_evaluation(console.out, report, request.metric);
   }
   if (!request.output.empty()) {
-    const std::string page = engine::report_html(engine::report_text(report));
+    const std::string page = pipeline::report_html(pipeline::report_text(report));
     console.print_line("saved the report to ", save_output(request.output, link, console, page));
   }
   return program::kSucceeded;

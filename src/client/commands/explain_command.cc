@@ -9,9 +9,9 @@
 #include "client/commands/model_source.h"
 #include "client/commands/prediction_input.h"
 #include "client/report/attribution_tables.h"
-#include "engine/evaluate/evaluation.h"
 #include "model/explanation/importance.h"
 #include "model/explanation/shapley.h"
+#include "pipeline/evaluate/evaluation.h"
 
 namespace gradmill::client {
 namespace {
@@ -49,10 +49,10 @@ std::vector<NamedOutput> outputs_to_show(const model::Signature& signature,
   return outputs;
 }
 
-engine::GroundTruth truth_for_importance(const engine::PredictionInput& input,
-                                         const model::Signature& signature,
-                                         const std::string& name) try {
-  return engine::ground_truth(input, signature, name);
+pipeline::GroundTruth truth_for_importance(const pipeline::PredictionInput& input,
+                                           const model::Signature& signature,
+                                           const std::string& name) try {
+  return pipeline::ground_truth(input, signature, name);
 } catch (const Error& error) {
   throw invalid_input(std::string(error.what()) +
                       "; add it, or use --row N to explain one prediction without labels");
@@ -71,9 +71,9 @@ int run(const ExplainRequest& request, CoordinatorClient& link, const Console& c
                         " takes images or texts; only models trained on tables can be explained");
   }
   const std::optional<std::size_t> chosen = class_to_explain(request, signature);
-  const engine::PredictionInput input = engine::table_input(
+  const pipeline::PredictionInput input = pipeline::table_input(
       signature,
-      read_tables(request.tables, engine::input_read_options(signature, request.reading)),
+      read_tables(request.tables, pipeline::input_read_options(signature, request.reading)),
       request.tables.front() == "-" ? "stdin" : request.tables.front());
   console.warn(input.all_warnings());
   const model::PredictOptions options{request.threads.value_or(usable_processors()), console.stop};

@@ -80,8 +80,8 @@ void record_result(wire::JobStatus& status, const job::AssembledModel& result) {
 
 }  // namespace
 
-formats::ModelFile run_local_job(engine::TrainingJob job,
-                                 engine::LocalOptions options,
+formats::ModelFile run_local_job(pipeline::TrainingJob job,
+                                 pipeline::LocalOptions options,
                                  FollowedJob& followed,
                                  const Console& console) {
   followed.status.state = wire::JobState::RUNNING;
@@ -116,7 +116,7 @@ formats::ModelFile run_local_job(engine::TrainingJob job,
   };
   try {
     const TimePoint start = TimePoint::clock::now();
-    job::AssembledModel result = engine::train_locally(std::move(job), options);
+    job::AssembledModel result = pipeline::train_locally(std::move(job), options);
     record_result(followed.status, result);
     followed.status.__set_seconds(to_seconds(TimePoint::clock::now() - start));
     show();

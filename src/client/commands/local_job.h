@@ -1,16 +1,16 @@
 // Running a training job in the client's own process.
 #pragma once
 
+#include "api/local/local_training.h"
 #include "client/report/console.h"
 #include "client/report/report.h"
-#include "engine/local/local_training.h"
 
 namespace gradmill::client {
 
-/// Like engine::train_locally(), but displays the progress and fills in `followed` as a coordinator
-/// would.
-[[nodiscard]] formats::ModelFile run_local_job(engine::TrainingJob job,
-                                               engine::LocalOptions options,
+/// Like pipeline::train_locally(), but displays the progress and fills in `followed` as a
+/// coordinator would.
+[[nodiscard]] formats::ModelFile run_local_job(pipeline::TrainingJob job,
+                                               pipeline::LocalOptions options,
                                                FollowedJob& followed,
                                                const Console& console);
 

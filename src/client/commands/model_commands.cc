@@ -215,11 +215,11 @@ int run(const ImportModelRequest& given, CoordinatorClient& link, const Console&
 }
 
 int run(const PromoteModelRequest& request, CoordinatorClient& link, const Console& console) {
-  const engine::PromotionOptions options = {.reference = request.model,
-                                            .alias = request.alias,
-                                            .force = request.force,
-                                            .validation = console.label_paths(request.validation),
-                                            .run = {usable_processors(), console.stop}};
+  const pipeline::PromotionOptions options = {.reference = request.model,
+                                              .alias = request.alias,
+                                              .force = request.force,
+                                              .validation = console.label_paths(request.validation),
+                                              .run = {usable_processors(), console.stop}};
   const wire::PromotionResult result = promote(link, options, request.validation);
   for (const std::string& note : result.notes) {
     console.print_line(note);

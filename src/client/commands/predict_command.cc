@@ -27,10 +27,10 @@
 #include "client/report/metric_output.h"
 #include "client/report/output_file.h"
 #include "client/request/common_options.h"
-#include "engine/evaluate/evaluation.h"
-#include "engine/predict/class_decision.h"
 #include "model/exchange/model_format.h"
 #include "model/scoring.h"
+#include "pipeline/evaluate/evaluation.h"
+#include "pipeline/predict/class_decision.h"
 #include "protocol/items.h"
 #include "wire/diagnostic_convert.h"
 #include "wire/json.h"
@@ -95,10 +95,11 @@ class ModelRunner {
   [[nodiscard]] std::size_t rows_per_chunk() const { return rows_per_chunk_; }
   [[nodiscard]] const auto& intervals() const { return intervals_; }
 
-  [[nodiscard]] Predictions predict(const engine::PredictionInput& input,
+  [[nodiscard]] Predictions predict(const pipeline::PredictionInput& input,
                                     std::size_t first,
                                     std::size_t count) const {
-    return engine::predict_range(embedder_ ? *embedder_ : *loaded_, input, first, count, options_);
+    return pipeline::predict_range(
+        embedder_ ? *embedder_ : *loaded_, input, first, count, options_);
   }
 
   /// Makes a local model return the embeddings of items. Throws Error(kInvalidInput) if it has
@@ -116,12 +117,12 @@ class ModelRunner {
   /// Adds the metrics that need every class probability. They are computed locally if the nodes
   /// return only the top probability.
   [[nodiscard]] Metrics with_probability_metrics(Metrics metrics,
-                                                 const engine::PredictionInput& input,
+                                                 const pipeline::PredictionInput& input,
                                                  const std::vector<float>& weights) {
     if (model_.layout.output_bytes() == 0) {
       const auto local = model::load_model(
           fetch_model(link_, model_.file), reference_of(model_), model::Probabilities::kAll);
-      metrics.merge(engine::evaluate(*local, input, weights, options_));
+      metrics.merge(pipeline::evaluate(*local, input, weights, options_));
     }
     return metrics;
   }
@@ -152,14 +153,15 @@ class ModelRunner {
 };
 
 /// Reads the labels and the sample weights of `input`.
-engine::GroundTruth weighted_truth(const engine::PredictionInput& input,
-                                   const ModelRunner& runner) {
+pipeline::GroundTruth weighted_truth(const pipeline::PredictionInput& input,
+                                     const ModelRunner& runner) {
   const model::Signature& signature = runner.signature();
-  engine::GroundTruth truth = engine::ground_truth(input, signature, reference_of(runner.model()));
-  truth.weights = engine::evaluation_weights(input.table, signature);
+  pipeline::GroundTruth truth =
+      pipeline::ground_truth(input, signature, reference_of(runner.model()));
+  truth.weights = pipeline::evaluation_weights(input.table, signature);
   if (const std::string& weight = signature.encoder.header().weight;
       !weight.empty() && truth.weights.empty()) {
-    truth.warnings.push_back(engine::unweighted_warning(weight));
+    truth.warnings.push_back(pipeline::unweighted_warning(weight));
   }
   return truth;
 }
@@ -220,10 +222,10 @@ void show_saved_predictions(const PredictRequest& request,
   }
 }
 
-engine::OutputFormat output_format(const PredictRequest& request) {
+pipeline::OutputFormat output_format(const PredictRequest& request) {
   return request.output.empty()
              ? printed_format(request.format)
-             : format_of_path(request.output).value_or(engine::OutputFormat::kCsv);
+             : format_of_path(request.output).value_or(pipeline::OutputFormat::kCsv);
 }
 
 int predict_input(const PredictRequest& request,
@@ -232,20 +234,21 @@ int predict_input(const PredictRequest& request,
                   const Console& console) {
   const ServedModel& model = runner.model();
   const model::Signature& signature = runner.signature();
-  const auto threshold = engine::Threshold::parse(request.rows.threshold, model);
+  const auto threshold = pipeline::Threshold::parse(request.rows.threshold, model);
   const InputArguments arguments = input_arguments(request);
-  engine::PredictionInput input = read_input(arguments, model, signature, console);
-  const engine::GroundTruth truth =
-      should_score(arguments, input, model) ? weighted_truth(input, runner) : engine::GroundTruth();
+  pipeline::PredictionInput input = read_input(arguments, model, signature, console);
+  const pipeline::GroundTruth truth = should_score(arguments, input, model)
+                                          ? weighted_truth(input, runner)
+                                          : pipeline::GroundTruth();
   input.warnings.insert(input.warnings.end(), truth.warnings.begin(), truth.warnings.end());
   console.warn(input.warnings);
 
   std::string file;
-  const engine::OutputNames names(model, signature.encoder.header());
-  engine::PredictionWriter writer(
+  const pipeline::OutputNames names(model, signature.encoder.header());
+  pipeline::PredictionWriter writer(
       names,
       {.format = output_format(request),
-       .has_names = engine::takes_items(model),
+       .has_names = pipeline::takes_items(model),
        .top = request.items.top,
        .details = std::move(input.details),
        .intervals = runner.intervals(),
@@ -263,7 +266,7 @@ int predict_input(const PredictRequest& request,
       threshold->apply(predictions, model.layout);
     }
     writer.write(predictions.view(model.layout), input.row_names(first, count));
-    engine::score_predictions(scores, truth, first, predictions.view(model.layout));
+    pipeline::score_predictions(scores, truth, first, predictions.view(model.layout));
   }
 
   Metrics metrics = scores.metrics();

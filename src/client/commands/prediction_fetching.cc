@@ -26,8 +26,8 @@
 #include "client/report/output_file.h"
 #include "client/request/program_name.h"
 #include "client/request/store_path.h"
-#include "engine/predict/class_decision.h"
-#include "engine/predict/stored_output.h"
+#include "pipeline/predict/class_decision.h"
+#include "pipeline/predict/stored_output.h"
 #include "wire/description.h"
 #include "wire/job_convert.h"
 #include "wire/json.h"
@@ -81,10 +81,10 @@ table::Header header_of(const ServedModel& model, CoordinatorClient& link) try {
 }
 
 /// Downloads a job's passed-through columns. They are input data, which viewers may not read.
-engine::RowDetails fetch_row_details(const BlobRef& blob,
-                                     std::uint64_t rows,
-                                     CoordinatorClient& link,
-                                     const Console& console) try {
+pipeline::RowDetails fetch_row_details(const BlobRef& blob,
+                                       std::uint64_t rows,
+                                       CoordinatorClient& link,
+                                       const Console& console) try {
   return {link.get_blob(blob).bytes, rows};
 } catch (const Error& error) {
   if (error.code() != ErrorCode::kNotAllowed) {
@@ -115,10 +115,10 @@ std::optional<Fetched> fetch(const wire::JobStatus& job,
                              const Console& console) {
   const ServedModel& model = plan.model;
   reject_item_options({.top = request.top}, request.output, model);
-  const auto threshold = engine::Threshold::parse(request.threshold, model);
-  engine::OutputOptions options = {
+  const auto threshold = pipeline::Threshold::parse(request.threshold, model);
+  pipeline::OutputOptions options = {
       .format = format_of_path(request.output).value_or(printed_format(request.format)),
-      .has_names = engine::takes_items(model),
+      .has_names = pipeline::takes_items(model),
       .top = request.top,
       .rows = static_cast<std::uint64_t>(job.prediction.rows)};
   if (request.interval) {
@@ -127,14 +127,14 @@ std::optional<Fetched> fetch(const wire::JobStatus& job,
   if (plan.row_details) {
     options.details = fetch_row_details(*plan.row_details, options.rows, link, console);
   }
-  const bool names_targets = options.format == engine::OutputFormat::kCsv ||
-                             options.format == engine::OutputFormat::kParquet ||
+  const bool names_targets = options.format == pipeline::OutputFormat::kCsv ||
+                             options.format == pipeline::OutputFormat::kParquet ||
                              model.layout.target_count > 1;
-  const engine::OutputNames names(
+  const pipeline::OutputNames names(
       model,
       names_targets ? header_of(model, link) : model::Signature::plain(model).encoder.header());
   options.is_for_terminal = console.is_out_terminal && request.output.empty();
-  engine::PredictionWriter writer(
+  pipeline::PredictionWriter writer(
       names, std::move(options), prediction_sink(request.output, file, console));
   std::string last_notice;
   for (bool ended = false; !ended;) {
@@ -143,7 +143,7 @@ std::optional<Fetched> fetch(const wire::JobStatus& job,
     }
     JobPredictions update = find_predictions(link, job.job_id, model, writer.rows());
     check_same_job(job.job_id, job.submitted, update.submitted_ms);
-    if (engine::takes_items(model) && update.names.size() != update.rows) {
+    if (pipeline::takes_items(model) && update.names.size() != update.rows) {
       throw mismatched_response();
     }
     if (threshold) {
@@ -218,17 +218,18 @@ int show_incomplete(const std::string& id,
 }
 
 /// Saves or prints a file that a job has written.
-void download_written_file(const engine::PredictionFile& file,
+void download_written_file(const pipeline::PredictionFile& file,
                            const JobOutputRequest& request,
                            CoordinatorClient& link,
                            const Console& console) {
   require_input(request.top == 0 && !request.interval && request.threshold.empty(),
                 "the job has already written its output; give --threshold, --top and --interval "
                 "when you submit it");
-  require_input(format_of_path(request.output) ==
-                    (file.is_parquet ? engine::OutputFormat::kParquet : engine::OutputFormat::kCsv),
-                std::string("the job has written a file; fetch it with --output FILE.") +
-                    (file.is_parquet ? "parquet" : "csv"));
+  require_input(
+      format_of_path(request.output) ==
+          (file.is_parquet ? pipeline::OutputFormat::kParquet : pipeline::OutputFormat::kCsv),
+      std::string("the job has written a file; fetch it with --output FILE.") +
+          (file.is_parquet ? "parquet" : "csv"));
   std::vector<SharedBytes> chunks;
   std::vector<std::string_view> views;
   for (const BlobRef& ref : file.chunks) {
@@ -257,7 +258,7 @@ int save_written_file(const JobOutputRequest& request,
         "job ", id, " has a file only once it succeeds; see: ", program_name(), " job follow ", id);
     return program::kJobFailed;
   }
-  const auto file = engine::PredictionFile::decode(
+  const auto file = pipeline::PredictionFile::decode(
       *link.get_blob(wire::blob_from(job.output, "the job's output")).bytes);
   download_written_file(file, request, link, console);
   console.warn(file.warnings);
@@ -304,7 +305,7 @@ int write_predictions(const JobOutputRequest& request,
   if (fetched->rows != static_cast<std::uint64_t>(job.status.prediction.rows)) {
     return show_incomplete(id, fetched->rows, request.output, link, console);
   }
-  if (engine::takes_items(model) && fetched->errors == fetched->rows) {
+  if (pipeline::takes_items(model) && fetched->errors == fetched->rows) {
     console.notify("job ", id, " has no usable image or text");
     return program::kUsage;
   }

@@ -10,36 +10,36 @@
 #include "base/plain_text.h"
 #include "client/link/cluster_model.h"
 #include "client/report/output_file.h"
-#include "engine/read/idx_images.h"
+#include "pipeline/read/idx_images.h"
 #include "protocol/model_name.h"
 #include "table/read/read_table.h"
 
 namespace gradmill::client {
 namespace {
 
-engine::ItemSet read_image_items(const std::vector<std::string>& paths,
-                                 const ItemOptions& options,
-                                 const std::string& output,
-                                 const Console& console,
-                                 Diagnostics& warnings) {
+pipeline::ItemSet read_image_items(const std::vector<std::string>& paths,
+                                   const ItemOptions& options,
+                                   const std::string& output,
+                                   const Console& console,
+                                   Diagnostics& warnings) {
   if (!options.text.empty() || !options.text_column.empty() || !options.label.empty() ||
-      paths.front() == "-" || std::ranges::any_of(paths, engine::is_text_table_name)) {
+      paths.front() == "-" || std::ranges::any_of(paths, pipeline::is_text_table_name)) {
     throw invalid_input(
         "the model takes images, not texts or tables; give image files or directories");
   }
-  engine::ItemSet items;
+  pipeline::ItemSet items;
   for (const std::string& path : paths) {
-    if (engine::is_idx_image_file(path, table::local_files())) {
+    if (pipeline::is_idx_image_file(path, table::local_files())) {
       check_not_input_file("--output", output, path);
-      std::ranges::move(engine::read_idx_images(path, table::local_files()),
+      std::ranges::move(pipeline::read_idx_images(path, table::local_files()),
                         std::back_inserter(items));
     } else {
-      std::ranges::move(engine::list_images({path}, warnings), std::back_inserter(items));
+      std::ranges::move(pipeline::list_images({path}, warnings), std::back_inserter(items));
     }
   }
   std::error_code failure;
   const bool overwrites = std::filesystem::exists(output, failure);
-  for (engine::Item& item : items) {
+  for (pipeline::Item& item : items) {
     if (overwrites && std::filesystem::equivalent(output, item.name, failure)) {
       throw invalid_input("--output: '" + output + "' is an input file; write to another file");
     }
@@ -48,17 +48,17 @@ engine::ItemSet read_image_items(const std::vector<std::string>& paths,
   return items;
 }
 
-engine::ItemSet read_text_items(const model::Signature& signature,
-                                const std::vector<std::string>& paths,
-                                const ItemOptions& options,
-                                const std::string& output,
-                                Diagnostics& warnings) {
+pipeline::ItemSet read_text_items(const model::Signature& signature,
+                                  const std::vector<std::string>& paths,
+                                  const ItemOptions& options,
+                                  const std::string& output,
+                                  Diagnostics& warnings) {
   if (!options.text.empty()) {
-    return {engine::text_item(options.text)};
+    return {pipeline::text_item(options.text)};
   }
-  engine::ItemSet items;
+  pipeline::ItemSet items;
   for (const std::string& path : paths) {
-    if (engine::is_image_name(std::filesystem::path(path).filename().native())) {
+    if (pipeline::is_image_name(std::filesystem::path(path).filename().native())) {
       throw invalid_input("the model takes texts, not images; give a text file or a table");
     }
     if (std::error_code failure; path != "-" && !std::filesystem::exists(path, failure) &&
@@ -70,16 +70,16 @@ engine::ItemSet read_text_items(const model::Signature& signature,
     check_not_input_file("--output", output, path);
     for (const std::string& file : table::list_table_files(path)) {
       std::ranges::move(
-          engine::read_texts(file, signature, {options.text_column, options.label}, warnings),
+          pipeline::read_texts(file, signature, {options.text_column, options.label}, warnings),
           std::back_inserter(items));
     }
   }
   return items;
 }
 
-engine::PredictionInput read_items(const InputArguments& arguments,
-                                   const model::Signature& signature,
-                                   const Console& console) {
+pipeline::PredictionInput read_items(const InputArguments& arguments,
+                                     const model::Signature& signature,
+                                     const Console& console) {
   const auto& [paths, options, rows, output, labelled, row] = arguments;
   if (row) {
     throw invalid_input("--row applies only to tables; give files or --text");
@@ -92,8 +92,8 @@ engine::PredictionInput read_items(const InputArguments& arguments,
   }
   const bool is_image = signature.backbone.value().input == InputKind::kImage;
   Diagnostics warnings;
-  engine::ItemSet items = is_image ? read_image_items(paths, options, output, console, warnings)
-                                   : read_text_items(signature, paths, options, output, warnings);
+  pipeline::ItemSet items = is_image ? read_image_items(paths, options, output, console, warnings)
+                                     : read_text_items(signature, paths, options, output, warnings);
   if (items.empty()) {
     console.warn(warnings);
     throw invalid_input(
@@ -107,20 +107,20 @@ engine::PredictionInput read_items(const InputArguments& arguments,
   return {.items = std::move(items), .warnings = std::move(warnings)};
 }
 
-engine::PredictionInput read_table_rows(const InputArguments& arguments,
-                                        const model::Signature& signature,
-                                        const Console& console) {
+pipeline::PredictionInput read_table_rows(const InputArguments& arguments,
+                                          const model::Signature& signature,
+                                          const Console& console) {
   const auto& [paths, options, rows, output, labelled, row] = arguments;
   for (const std::string& path : paths) {
     check_not_input_file("--output", output, path);
   }
-  table::ReadOptions reading = engine::input_read_options(signature, rows.reading, rows.keep);
+  table::ReadOptions reading = pipeline::input_read_options(signature, rows.reading, rows.keep);
   if (row) {  // A typed row does not have the layout of the training file.
     reading.format = rows.reading.format.with_defaults(
         {.has_header = false, .na_values = reading.format.na_values});
   }
   const std::string name = row ? "--row" : paths.front() == "-" ? "stdin" : paths.front();
-  engine::PredictionInput input = engine::identified_table_input(
+  pipeline::PredictionInput input = pipeline::identified_table_input(
       signature,
       row ? table::parse_table(*row, name, reading) : read_tables(paths, reading),
       name,
@@ -143,8 +143,8 @@ engine::PredictionInput read_table_rows(const InputArguments& arguments,
 }
 
 /// Makes the value of --text the only row of a table.
-engine::PredictionInput read_text_row(const InputArguments& arguments,
-                                      const model::Signature& signature) {
+pipeline::PredictionInput read_text_row(const InputArguments& arguments,
+                                        const model::Signature& signature) {
   table::Table table;
   table.has_header = signature.encoder.header().has_header;
   table::Column& column = table.columns.emplace_back();
@@ -155,7 +155,8 @@ engine::PredictionInput read_text_row(const InputArguments& arguments,
   require_input(arguments.rows.reading.explicit_options.empty(),
                 "parsing options such as --delimiter do not apply to --text");
   column.cells.append(std::vector{table::Cell::of_text(column.texts.intern(arguments.items.text))});
-  return engine::identified_table_input(signature, std::move(table), "--text", arguments.rows.keep);
+  return pipeline::identified_table_input(
+      signature, std::move(table), "--text", arguments.rows.keep);
 }
 
 bool has_item_options(const ItemOptions& options, const std::string& output) {
@@ -170,12 +171,12 @@ model::Signature fetch_signature(CoordinatorClient& link,
                                  const InputArguments& arguments) {
   const auto has_table = [](const std::string& path) {
     return path == "-" ||
-           std::ranges::any_of(table::list_table_files(path), engine::is_text_table_name);
+           std::ranges::any_of(table::list_table_files(path), pipeline::is_text_table_name);
   };
   const bool names_targets = model.layout.target_count > 1 ||
                              (!arguments.output.empty() && !arguments.output.ends_with(".npy"));
   const bool needs_file =
-      !engine::takes_items(model) ||
+      !pipeline::takes_items(model) ||
       (model.has_encoder && (names_targets || (arguments.items.text.empty() &&
                                                std::ranges::any_of(arguments.paths, has_table))));
   return needs_file ? signature_of(link, model) : model::Signature::plain(model);
@@ -189,39 +190,40 @@ table::Table read_tables(const std::vector<std::string>& paths, const table::Rea
   return table::read_table(files, options);
 }
 
-engine::PredictionInput read_input(const InputArguments& arguments,
-                                   const ServedModel& model,
-                                   const model::Signature& signature,
-                                   const Console& console) {
+pipeline::PredictionInput read_input(const InputArguments& arguments,
+                                     const ServedModel& model,
+                                     const model::Signature& signature,
+                                     const Console& console) {
   for (const std::string& path : arguments.paths) {
-    if (!engine::takes_items(model)) {
+    if (!pipeline::takes_items(model)) {
       check_not_input_file("--output", arguments.output, path);
     }
   }
   reject_item_options(arguments.items, arguments.output, model);
   const bool has_text = !arguments.items.text.empty();
-  if (has_text && !engine::takes_items(model)) {
+  if (has_text && !pipeline::takes_items(model)) {
     return read_text_row(arguments, signature);
   }
   const bool takes_images = model.backbone && model.backbone->input == InputKind::kImage;
   if (takes_images || has_text || has_item_options(arguments.items, arguments.output) ||
-      !engine::reads_table_rows(model, table::list_table_files(arguments.paths.front()).front())) {
+      !pipeline::reads_table_rows(model,
+                                  table::list_table_files(arguments.paths.front()).front())) {
     return read_items(arguments, signature, console);
   }
   return read_table_rows(arguments, signature, console);
 }
 
 bool should_score(const InputArguments& arguments,
-                  const engine::PredictionInput& input,
+                  const pipeline::PredictionInput& input,
                   const ServedModel& model) {
   return arguments.labelled || !arguments.items.label.empty() ||
-         engine::has_known_labels(input.items, model.labels);
+         pipeline::has_known_labels(input.items, model.labels);
 }
 
 void reject_item_options(const ItemOptions& options,
                          const std::string& output,
                          const ServedModel& model) {
-  if (!engine::takes_items(model) && has_item_options(options, output)) {
+  if (!pipeline::takes_items(model) && has_item_options(options, output)) {
     throw invalid_input(reference_of(model) +
                         " takes table rows; --text-column, --label, --limit and "
                         ".npy output apply only to images and texts");

@@ -8,7 +8,7 @@
 #include "client/link/coordinator_client.h"
 #include "client/report/console.h"
 #include "client/request/request.h"
-#include "engine/predict/prediction_input.h"
+#include "pipeline/predict/prediction_input.h"
 
 namespace gradmill::client {
 
@@ -34,15 +34,15 @@ struct InputArguments {
 
 /// Reads the input of `model`. Throws Error(kInvalidInput) if the input is empty, does not fit the
 /// model or would be overwritten, or if an option does not apply to it.
-[[nodiscard]] engine::PredictionInput read_input(const InputArguments& arguments,
-                                                 const ServedModel& model,
-                                                 const model::Signature& signature,
-                                                 const Console& console);
+[[nodiscard]] pipeline::PredictionInput read_input(const InputArguments& arguments,
+                                                   const ServedModel& model,
+                                                   const model::Signature& signature,
+                                                   const Console& console);
 
 /// Returns whether to report metrics: on request, or if items are labelled with the model's
 /// classes.
 [[nodiscard]] bool should_score(const InputArguments& arguments,
-                                const engine::PredictionInput& input,
+                                const pipeline::PredictionInput& input,
                                 const ServedModel& model);
 
 /// Throws Error(kInvalidInput) if `options`, or an .npy `output`, do not apply to `model`.

@@ -25,11 +25,11 @@
 #include "client/report/output_file.h"
 #include "client/request/program_name.h"
 #include "client/request/store_path.h"
-#include "engine/pipeline/stored_prediction.h"
-#include "engine/predict/class_decision.h"
-#include "engine/predict/prediction_job.h"
-#include "engine/predict/stored_output.h"
 #include "model/evaluation/prediction_intervals.h"
+#include "pipeline/predict/class_decision.h"
+#include "pipeline/predict/stored_output.h"
+#include "pipeline/prediction_job.h"
+#include "pipeline/stored_prediction.h"
 #include "protocol/specification_check.h"
 #include "wire/description.h"
 #include "wire/json.h"
@@ -44,17 +44,17 @@ StoredOutput stored_output_of(const PredictFileRequest& request, const ServedMod
   if (!is_store_path(request.output)) {
     return {};
   }
-  StoredOutput output = {engine::stored_output_name(request.output),
+  StoredOutput output = {pipeline::stored_output_name(request.output),
                          static_cast<std::uint32_t>(request.items.top),
                          request.rows.interval,
                          request.rows.threshold};
-  engine::check_stored_output(output, model);
+  pipeline::check_stored_output(output, model);
   return output;
 }
 
 Submission prediction_submission(const PredictFileRequest& request,
                                  StoredOutput output,
-                                 engine::PredictionJob job) {
+                                 pipeline::PredictionJob job) {
   SubmitOptions options = {.model = request.model,
                            .priority = request.priority,
                            .nodes = request.nodes,
@@ -77,9 +77,9 @@ Submission prepare_prediction(const PredictFileRequest& request,
   PredictionPlan plan = {embeds ? as_embedder(model) : model, request.batch_rows.value_or(0)};
   const StoredOutput output = stored_output_of(request, plan.model);
   const model::Signature signature = fetch_signature(link, model, arguments);
-  const engine::PredictionInput input = read_input(arguments, plan.model, signature, console);
+  const pipeline::PredictionInput input = read_input(arguments, plan.model, signature, console);
   plan.labelled = should_score(arguments, input, plan.model);
-  engine::PredictionJob job = engine::make_prediction_job(input, signature, std::move(plan));
+  pipeline::PredictionJob job = pipeline::make_prediction_job(input, signature, std::move(plan));
   console.warn(job.warnings);
   for (const std::string& path : paths) {
     drop_unread_files(stored, console.label_paths(path), path, model, input);
@@ -94,7 +94,7 @@ Submission prepare_file_prediction(const PredictFileRequest& request,
                                    CoordinatorClient& link,
                                    const Console& console) {
   const StoredOutput output = stored_output_of(request, model);
-  if (std::optional<engine::PredictionJob> job = engine::make_stored_prediction_job(
+  if (std::optional<pipeline::PredictionJob> job = pipeline::make_stored_prediction_job(
           {request.file, output, request.rows.keep, request.rows.reading},
           {model, request.batch_rows.value_or(0), request.labelled},
           cluster_resolvers(link, {}))) {
@@ -213,7 +213,7 @@ int run(const PredictFileRequest& request, CoordinatorClient& link, const Consol
     static_cast<void>(
         evaluation::PredictionIntervals(fetch_model(link, model.file), *request.rows.interval));
   }
-  static_cast<void>(engine::Threshold::parse(request.rows.threshold, model));
+  static_cast<void>(pipeline::Threshold::parse(request.rows.threshold, model));
   const Submission submission = prepare_file_prediction(request, model, link, console);
   submit(link, request.job, submission);
   if (earlier && earlier != request.model) {
@@ -236,7 +236,7 @@ int run(const PredictFileRequest& request, CoordinatorClient& link, const Consol
         "the job's accuracy is that of the model's own decision; to measure --threshold, use the "
         "predict command");
   }
-  if (code == program::kSucceeded && request.output.empty() && engine::takes_items(model)) {
+  if (code == program::kSucceeded && request.output.empty() && pipeline::takes_items(model)) {
     console.print_line("job " + request.job + " succeeded; fetch the predictions with: " +
                        program_name() + " job output " + request.job);
   }

@@ -4,8 +4,8 @@
 #include "client/report/json_output.h"
 #include "client/report/metric_output.h"
 #include "client/report/output_file.h"
-#include "engine/predict/stored_output.h"
 #include "model/exchange/model_format.h"
+#include "pipeline/predict/stored_output.h"
 
 namespace gradmill::client {
 
@@ -30,13 +30,13 @@ void check_prediction_output(const std::string& path) {
   }
 }
 
-std::optional<engine::OutputFormat> format_of_path(const std::string& path) {
-  return path == "-" ? engine::OutputFormat::kCsv : engine::format_of_file(path);
+std::optional<pipeline::OutputFormat> format_of_path(const std::string& path) {
+  return path == "-" ? pipeline::OutputFormat::kCsv : pipeline::format_of_file(path);
 }
 
-engine::PredictionWriter::Sink prediction_sink(const std::string& path,
-                                               std::string& file,
-                                               const Console& console) {
+pipeline::PredictionWriter::Sink prediction_sink(const std::string& path,
+                                                 std::string& file,
+                                                 const Console& console) {
   if (names_file(path)) {
     return [&file](std::string_view bytes) { file += bytes; };
   }

@@ -6,8 +6,8 @@
 
 #include "client/report/console.h"
 #include "client/request/request.h"
-#include "engine/predict/prediction_writer.h"
 #include "ml/metrics/metric.h"
+#include "pipeline/predict/prediction_writer.h"
 
 namespace gradmill::client {
 
@@ -16,16 +16,16 @@ namespace gradmill::client {
 void check_prediction_output(const std::string& path);
 
 /// Returns the format that the --output `path` implies, if any. The path "-" is CSV.
-[[nodiscard]] std::optional<engine::OutputFormat> format_of_path(const std::string& path);
+[[nodiscard]] std::optional<pipeline::OutputFormat> format_of_path(const std::string& path);
 
-[[nodiscard]] inline engine::OutputFormat printed_format(Format format) {
-  return format == Format::kJson ? engine::OutputFormat::kJson : engine::OutputFormat::kText;
+[[nodiscard]] inline pipeline::OutputFormat printed_format(Format format) {
+  return format == Format::kJson ? pipeline::OutputFormat::kJson : pipeline::OutputFormat::kText;
 }
 
 /// Returns a sink that appends to `file` if `path` names a file, and that prints otherwise.
-[[nodiscard]] engine::PredictionWriter::Sink prediction_sink(const std::string& path,
-                                                             std::string& file,
-                                                             const Console& console);
+[[nodiscard]] pipeline::PredictionWriter::Sink prediction_sink(const std::string& path,
+                                                               std::string& file,
+                                                               const Console& console);
 
 /// Returns the JSON object whose members follow the predictions: the main metric and all `metrics`.
 [[nodiscard]] std::string metric_members(const Metrics& metrics);

@@ -14,7 +14,7 @@
 #include "client/request/common_options.h"
 #include "client/request/program_name.h"
 #include "client/request/store_path.h"
-#include "rest/embedded.h"
+#include "serving/rest/embedded.h"
 
 namespace gradmill::client {
 namespace {

@@ -18,8 +18,8 @@
 #include "client/link/lookups.h"
 #include "client/report/json_output.h"
 #include "client/request/common_options.h"
-#include "model_server/model_server.h"
 #include "net/http/message.h"
+#include "serving/model_server/model_server.h"
 
 namespace gradmill::client {
 namespace {

@@ -19,7 +19,7 @@ struct Submission {
   std::vector<Blob> blobs;
   SubmitOptions options;
   std::string notice{};  ///< A one-line notice about the input files, or empty.
-  BlobLoader deferred_blobs = loader_of({});  ///< See engine::TrainingJob.
+  BlobLoader deferred_blobs = loader_of({});  ///< See pipeline::TrainingJob.
 };
 
 /// Submits the job under `id`, uploading any blobs that the coordinator does not have yet. Throws

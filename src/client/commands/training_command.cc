@@ -40,7 +40,7 @@ namespace gradmill::client {
 namespace {
 
 /// Rejects output paths that would overwrite the job's inputs or each other.
-void check_outputs(const TrainRequest& request, const engine::DataFiles& data) {
+void check_outputs(const TrainRequest& request, const pipeline::DataFiles& data) {
   for (const auto* const files : {&data.training, &data.validation}) {
     for (const std::string& file : *files) {
       check_not_input_file("--output", request.output, file);
@@ -58,7 +58,7 @@ void check_outputs(const TrainRequest& request, const engine::DataFiles& data) {
 /// Returns the name under which to register the model: --model, or else the name of the table.
 std::string model_of(const TrainRequest& request) {
   std::string name =
-      request.model.empty() ? engine::default_model_name(request.tables.front()) : request.model;
+      request.model.empty() ? pipeline::default_model_name(request.tables.front()) : request.model;
   try {
     check_model_name(name);
   } catch (const Error&) {
@@ -100,7 +100,7 @@ class TrainCommand {
     check_writable("--timing", request_.timing);
     check_job_id(request_.job);
     check_outputs(request_, {});
-    engine::TrainingOptions options = static_cast<const engine::TrainingOptions&>(request_);
+    pipeline::TrainingOptions options = static_cast<const pipeline::TrainingOptions&>(request_);
     options.stop = console_.stop;
     if (options.budget.count() > 0) {
       options.slots = request_.is_local ? static_cast<std::uint64_t>(threads())
@@ -109,8 +109,8 @@ class TrainCommand {
     if (options.trains_image_network()) {
       check_network_format(InputKind::kImage);
     }
-    engine::TrainingJob job = engine::create_training_job(
-        engine::DataPaths{request_.tables, request_.validation}, options, resolvers());
+    pipeline::TrainingJob job = pipeline::create_training_job(
+        pipeline::DataPaths{request_.tables, request_.validation}, options, resolvers());
     return request_.is_local ? train_in_process(std::move(job)) : train_on_cluster(job);
   }
 
@@ -137,20 +137,21 @@ class TrainCommand {
                   "--output: a model with a text backbone can only be saved as .safetensors");
   }
 
-  [[nodiscard]] engine::Resolvers resolvers() const {
+  [[nodiscard]] pipeline::Resolvers resolvers() const {
     const model::ImportOptions importing = {
         .stop = console_.stop,
         .on_message = [this](const std::string& line) { console_.print_line(line); }};
-    engine::Resolvers all = request_.is_local ? engine::Resolvers()
-                                              : cluster_resolvers(link_, importing, request_.nodes);
+    pipeline::Resolvers all = request_.is_local
+                                  ? pipeline::Resolvers()
+                                  : cluster_resolvers(link_, importing, request_.nodes);
     all.backbone = [this, importing, registered = all.backbone](const std::string& name) {
-      engine::Backbone backbone =
-          request_.is_local ? engine::local_backbone(name, importing) : registered(name);
+      pipeline::Backbone backbone =
+          request_.is_local ? pipeline::local_backbone(name, importing) : registered(name);
       check_network_format(backbone.info.input);
       return backbone;
     };
     all.threads = threads();
-    all.check_files = [this](const engine::DataFiles& files) { check_outputs(request_, files); };
+    all.check_files = [this](const pipeline::DataFiles& files) { check_outputs(request_, files); };
     return all;
   }
 
@@ -212,8 +213,8 @@ class TrainCommand {
                                      : "; saving the model to TMPDIR or /tmp also failed"));
   }
 
-  int train_in_process(engine::TrainingJob training) {
-    engine::LocalOptions options = {threads(), console_.stop};
+  int train_in_process(pipeline::TrainingJob training) {
+    pipeline::LocalOptions options = {threads(), console_.stop};
     options.on_planned = [this](const JobSpecification& specification,
                                 const table::Schema& schema) {
       adopt_plan(specification, schema);
@@ -250,7 +251,7 @@ class TrainCommand {
     return program::kDetached;
   }
 
-  SubmittedJob submit_job(const engine::TrainingJob& job) {
+  SubmittedJob submit_job(const pipeline::TrainingJob& job) {
     Submission submission = {.specification = job.specification,
                              .blobs = job.blobs,
                              .options = {.model = model_of(request_),
@@ -267,7 +268,7 @@ class TrainCommand {
             .model = submission.options.model};
   }
 
-  int train_on_cluster(const engine::TrainingJob& training) {
+  int train_on_cluster(const pipeline::TrainingJob& training) {
     if (training.specification.is_training()) {
       adopt_plan(training.specification, training.schema);
       return follow_fitting(submit_job(training));
@@ -287,7 +288,7 @@ class TrainCommand {
     if (is_preparing(job->status)) {
       return end_without_plan(*job, !training.inputs.empty());
     }
-    const engine::TrainingJob planned = fetch_plan(link_, request_.job);
+    const pipeline::TrainingJob planned = fetch_plan(link_, request_.job);
     try {
       adopt_plan(planned.specification, planned.schema);
     } catch (const Error&) {

@@ -10,7 +10,7 @@
 #include "client/files/download.h"
 #include "client/files/model_argument.h"
 #include "client/link/lookups.h"
-#include "engine/embed/backbone_source.h"
+#include "pipeline/embed/backbone_source.h"
 #include "protocol/model_name.h"
 #include "table/table_codec.h"
 #include "wire/description.h"
@@ -38,9 +38,9 @@ std::optional<ServedModel> find_version_with_file(CoordinatorClient& link,
   return std::nullopt;
 }
 
-std::vector<engine::StoredFile> open_stored_files(CoordinatorClient& link,
-                                                  const std::vector<FileDownload>& files) {
-  std::vector<engine::StoredFile> opened;
+std::vector<pipeline::StoredFile> open_stored_files(CoordinatorClient& link,
+                                                    const std::vector<FileDownload>& files) {
+  std::vector<pipeline::StoredFile> opened;
   for (const wire::FileManifest& manifest : fetch_manifests(link, files)) {
     opened.push_back({{manifest.file.name, manifest.file.version}, {}});
     for (const wire::FileExtent& extent : manifest.extents) {
@@ -53,11 +53,11 @@ std::vector<engine::StoredFile> open_stored_files(CoordinatorClient& link,
 }
 
 /// Finds `wanted` in the registry, unless it means a file. Otherwise imports it like
-/// engine::local_backbone() and registers it.
+/// pipeline::local_backbone() and registers it.
 ServedModel resolve_backbone(CoordinatorClient& link,
                              const std::string& wanted,
                              const model::ImportOptions& options) {
-  const std::string backbone = engine::local_backbone_source(wanted);
+  const std::string backbone = pipeline::local_backbone_source(wanted);
   if (is_hub_source(expand_short_name(wanted))) {
     if (const auto found = wire::find_imported_backbone(find_models(link, ""), wanted, backbone)) {
       return find_served_model(link, *found);
@@ -67,9 +67,9 @@ ServedModel resolve_backbone(CoordinatorClient& link,
       return *registered;
     }
   }
-  const Blob file = engine::local_backbone(backbone, options).file;
+  const Blob file = pipeline::local_backbone(backbone, options).file;
   const std::string name = is_hub_source(backbone) ? backbone_model_name(backbone)
-                                                   : engine::default_model_name(backbone);
+                                                   : pipeline::default_model_name(backbone);
   if (const auto registered = find_version_with_file(link, name, file.ref)) {
     return *registered;
   }
@@ -86,10 +86,10 @@ ServedModel resolve_backbone(CoordinatorClient& link,
 
 }  // namespace
 
-engine::Resolvers cluster_resolvers(CoordinatorClient& link,
-                                    const model::ImportOptions& options,
-                                    const NodeFilter& nodes) {
-  engine::Resolvers resolvers;
+pipeline::Resolvers cluster_resolvers(CoordinatorClient& link,
+                                      const model::ImportOptions& options,
+                                      const NodeFilter& nodes) {
+  pipeline::Resolvers resolvers;
   resolvers.stored_file = [&link](const FileRef& file) {
     return open_stored_files(link, {{file, ""}}).front();
   };
@@ -98,7 +98,7 @@ engine::Resolvers cluster_resolvers(CoordinatorClient& link,
   };
   resolvers.stored_blob = [&link](const BlobRef& chunk) { return link.get_blob(chunk); };
   resolvers.backbone = [&link, options](const std::string& name) {
-    return engine::registered_backbone(resolve_backbone(link, name, options));
+    return pipeline::registered_backbone(resolve_backbone(link, name, options));
   };
   resolvers.check_finetune = [&link, nodes] {
     wire::check_finetune_nodes(find_nodes(link), nodes);
@@ -106,8 +106,8 @@ engine::Resolvers cluster_resolvers(CoordinatorClient& link,
   return resolvers;
 }
 
-engine::TrainingJob fetch_plan(CoordinatorClient& link, const std::string& id) {
-  engine::TrainingJob planned = {decode_specification(find_job(link, id).specification)};
+pipeline::TrainingJob fetch_plan(CoordinatorClient& link, const std::string& id) {
+  pipeline::TrainingJob planned = {decode_specification(find_job(link, id).specification)};
   const std::optional<BlobRef> schema = planned.specification.is_training()
                                             ? planned.specification.training().table.schema
                                             : std::nullopt;

@@ -2,7 +2,7 @@
 
 #include <set>
 
-#include "engine/read/item_set.h"
+#include "pipeline/read/item_set.h"
 #include "table/read/array_table.h"
 #include "table/read/partitions.h"
 #include "table/read/read_table.h"
@@ -37,7 +37,7 @@ std::vector<FileDownload> input_downloads(CoordinatorClient& link,
   }
   std::vector<FileDownload> files = directory_downloads(link, {.prefix = input.name + '/'}, local);
   std::erase_if(files, [&](const FileDownload& file) {
-    return engine::is_hidden_path(file.file.name.substr(input.name.size() + 1));
+    return pipeline::is_hidden_path(file.file.name.substr(input.name.size() + 1));
   });
   if (files.empty()) {
     throw Error(ErrorCode::kNotFound,
@@ -69,13 +69,13 @@ void drop_unread_files(std::vector<FileRef>& files,
                        const std::string& source,
                        const std::string& copy,
                        const ServedModel& model,
-                       const engine::PredictionInput& input) {
+                       const pipeline::PredictionInput& input) {
   if (!table::local_files().is_directory(copy)) {
     return;
   }
   std::set<std::string> read;
   if (model.backbone && model.backbone->input == InputKind::kImage) {
-    for (const engine::Item& image : input.items) {
+    for (const pipeline::Item& image : input.items) {
       read.insert(image.name);
     }
   } else {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "client/files/download.h"
-#include "engine/predict/prediction_input.h"
+#include "pipeline/predict/prediction_input.h"
 
 namespace gradmill::client {
 
@@ -39,6 +39,6 @@ void drop_unread_files(std::vector<FileRef>& files,
                        const std::string& source,
                        const std::string& copy,
                        const ServedModel& model,
-                       const engine::PredictionInput& input);
+                       const pipeline::PredictionInput& input);
 
 }  // namespace gradmill::client

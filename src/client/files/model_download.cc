@@ -7,7 +7,7 @@
 #include "base/durable_file.h"
 #include "base/mapped_file.h"
 #include "client/link/lookups.h"
-#include "engine/embed/embedding_cache.h"
+#include "pipeline/embed/embedding_cache.h"
 #include "wire/wire_convert.h"
 
 namespace gradmill::client {
@@ -16,7 +16,7 @@ namespace {
 constexpr std::uint64_t kBackboneCacheBytes = std::uint64_t{4} << 30U;
 
 SharedBytes fetch_backbone(CoordinatorClient& link, const BlobRef& ref) {
-  const std::filesystem::path embeddings = engine::default_embedding_cache();
+  const std::filesystem::path embeddings = pipeline::default_embedding_cache();
   const std::filesystem::path path = embeddings.parent_path() / "backbones" / ref.digest.hex();
   try {
     if (SharedBytes cached = map_file(path); sha256(*cached) == ref.digest) {

@@ -7,18 +7,18 @@
 namespace gradmill::client {
 
 wire::PromotionResult promote(CoordinatorClient& link,
-                              const engine::PromotionOptions& options,
+                              const pipeline::PromotionOptions& options,
                               const std::string& path) {
   return promote(
       link, options, [&](const VersionSummary& /*version*/, const model::Signature& signature) {
-        return engine::read_validation_data(path, signature);
+        return pipeline::read_validation_data(path, signature);
       });
 }
 
 wire::PromotionResult promote(CoordinatorClient& link,
-                              const engine::PromotionOptions& options,
-                              const decltype(engine::PromotionSource::read)& read) {
-  const engine::PromotionSource source = {
+                              const pipeline::PromotionOptions& options,
+                              const decltype(pipeline::PromotionSource::read)& read) {
+  const pipeline::PromotionSource source = {
       [&](const std::string& name) { return wire::version_summary_from(find_model(link, name)); },
       [&](const VersionSummary& version) {
         return wire::training_job_from(find_job(link, version.job), version);
@@ -31,7 +31,7 @@ wire::PromotionResult promote(CoordinatorClient& link,
                                  model::Probabilities::kAll);
       },
       read};
-  const engine::Promotion promotion = engine::check_promotion(source, options);
+  const pipeline::Promotion promotion = pipeline::check_promotion(source, options);
   const auto response = link.call(&Service::promoteModel, [&](auto& request) {
     request.reference = promotion.reference;
     request.alias_name = options.alias;

@@ -4,20 +4,20 @@
 #include <wire/web_types.h>
 
 #include "client/link/coordinator_client.h"
-#include "engine/evaluate/promotion.h"
+#include "pipeline/evaluate/promotion.h"
 
 namespace gradmill::client {
 
-/// Applies engine::check_promotion() in this process, and asks the registry to move the alias.
+/// Applies pipeline::check_promotion() in this process, and asks the registry to move the alias.
 /// `path` is the local file or directory that has the data of `options.validation`.
 wire::PromotionResult promote(CoordinatorClient& link,
-                              const engine::PromotionOptions& options,
+                              const pipeline::PromotionOptions& options,
                               const std::string& path);
 
 /// Likewise, for validation data that `read` supplies.
 wire::PromotionResult promote(CoordinatorClient& link,
-                              const engine::PromotionOptions& options,
-                              const decltype(engine::PromotionSource::read)& read);
+                              const pipeline::PromotionOptions& options,
+                              const decltype(pipeline::PromotionSource::read)& read);
 
 /// Moves an alias back to its previous version. Throws Error(kInvalidInput) if there is none.
 wire::AliasMove roll_back(CoordinatorClient& link,

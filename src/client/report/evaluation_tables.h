@@ -8,7 +8,7 @@
 
 namespace gradmill::client {
 
-/// Prints the result of engine::evaluation_report() as tables. Groups show `group_metric`, or the
+/// Prints the result of pipeline::evaluation_report() as tables. Groups show `group_metric`, or the
 /// first metric if it is empty. Throws Error(kInvalidInput) if the report lacks it.
 void write_evaluation(std::ostream& to,
                       const nlohmann::ordered_json& report,

@@ -8,7 +8,7 @@
 #include "base/program/completion.h"
 #include "base/program/suggestion.h"
 #include "client/request/program_name.h"
-#include "engine/options/option_table.h"
+#include "pipeline/options/option_table.h"
 
 namespace gradmill::client {
 namespace {
@@ -23,7 +23,7 @@ constexpr std::array<std::string_view, 20> kFlags = {
 
 bool is_flag(const std::string& word) {
   return std::ranges::count(kFlags, word) > 0 ||
-         std::ranges::any_of(engine::option_table(), [&](const engine::Option& option) {
+         std::ranges::any_of(pipeline::option_table(), [&](const pipeline::Option& option) {
            return option.type == OptionType::kFlag && command_line_spelling(option.name) == word;
          });
 }

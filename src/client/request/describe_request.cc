@@ -13,8 +13,8 @@ std::optional<Request> parse_describe(const std::vector<std::string>& words) {
       program_name() + " describe",
       "Summarise a table or folders of images, and report likely data problems.");
   line.positional("<file>", kTablesHelp);
-  for (const engine::Option& option : engine::option_table()) {
-    if (option.group == engine::kColumnOptions || option.group == engine::kFileOptions) {
+  for (const pipeline::Option& option : pipeline::option_table()) {
+    if (option.group == pipeline::kColumnOptions || option.group == pipeline::kFileOptions) {
       add_table_option(line, option);
     }
   }
@@ -30,8 +30,8 @@ std::optional<Request> parse_describe(const std::vector<std::string>& words) {
   }
 
   request.tables.insert(request.tables.begin(), arguments->text("<file>"));
-  static_cast<engine::TrainingOptions&>(request) =
-      engine::parse_training_options(given_options(*arguments));
+  static_cast<pipeline::TrainingOptions&>(request) =
+      pipeline::parse_training_options(given_options(*arguments));
   return request;
 }
 

@@ -8,8 +8,8 @@
 #include "base/program/arguments.h"
 #include "client/request/common_options.h"
 #include "client/request/program_name.h"
-#include "engine/embed/backbone_source.h"
 #include "ml/activation_name.h"
+#include "pipeline/embed/backbone_source.h"
 #include "protocol/model_name.h"
 
 namespace gradmill::client {
@@ -67,7 +67,7 @@ std::string read_import_name(const Arguments& arguments, bool is_local) {
   const std::string path = source + ".safetensors";
   std::error_code ignored;
   require_input(!is_local || !std::filesystem::exists(path, ignored) ||
-                    engine::is_imported_backbone_file(path),
+                    pipeline::is_imported_backbone_file(path),
                 path + " already exists; choose another name with --model");
   return source;
 }
@@ -95,7 +95,7 @@ std::optional<Request> parse_import(const Words& words) {
   if (!arguments) {
     return std::nullopt;
   }
-  request.file = engine::import_source(arguments->text("<file>"));
+  request.file = pipeline::import_source(arguments->text("<file>"));
   request.labels = arguments->text("--labels");
   request.output = arguments->text("--output");
   if (request.output.empty() || arguments->given("--model")) {

@@ -12,10 +12,10 @@
 
 #include "base/address.h"
 #include "base/tls_files.h"
-#include "engine/options/training_options.h"
 #include "gradmill/evaluation_options.h"
 #include "gradmill/explanation.h"
 #include "ml/training_config.h"
+#include "pipeline/options/training_options.h"
 #include "protocol/fault_settings.h"
 #include "protocol/file_name.h"
 #include "protocol/job_priority.h"
@@ -59,7 +59,7 @@ struct CommonRequest {
 ///   - `gradmill train`
 ///   - `gradmill job submit train`
 ///   - `client <coordinator_ip> <coordinator_port> <dir> ...`
-struct TrainRequest : CommonRequest, engine::TrainingOptions {
+struct TrainRequest : CommonRequest, pipeline::TrainingOptions {
   std::vector<std::string> tables;  ///< One or more files or directories; "-" is stdin.
   std::string validation;  ///< The path of the validation set; chosen automatically if empty.
   std::string job;         ///< The job ID, which is random by default.
@@ -96,7 +96,7 @@ struct RowOptions {
   table::ReadOptions reading{};      ///< Overrides the format that is stored with the model.
   std::vector<std::string> keep{};   ///< The columns to pass through, besides identifiers.
   std::optional<double> interval{};  ///< The coverage of the prediction intervals, if any.
-  std::string threshold{};           ///< For engine::Threshold::parse().
+  std::string threshold{};           ///< For pipeline::Threshold::parse().
 };
 
 /// The arguments of `gradmill job submit predict`, which runs batch prediction on the cluster.
@@ -265,7 +265,7 @@ struct ExplainRequest : CommonRequest {
 };
 
 /// The arguments of `gradmill describe`, which summarises a table or image folders locally.
-struct DescribeRequest : CommonRequest, engine::TrainingOptions {
+struct DescribeRequest : CommonRequest, pipeline::TrainingOptions {
   std::vector<std::string> tables;  ///< One or more files or directories; "-" is stdin.
 };
 

@@ -25,7 +25,7 @@ std::string_view default_placeholder(OptionType type) {
 
 }  // namespace
 
-void add_table_option(program::CommandLine& line, const engine::Option& option) {
+void add_table_option(program::CommandLine& line, const pipeline::Option& option) {
   const std::string placeholder(option.placeholder.empty() ? default_placeholder(option.type)
                                                            : option.placeholder);
   line.option(command_line_spelling(option.name), placeholder, std::nullopt, option.description())
@@ -37,7 +37,7 @@ void add_table_option(program::CommandLine& line, const engine::Option& option) 
 
 OptionValues given_options(const program::Arguments& arguments, std::string_view group) {
   OptionValues values;
-  for (const engine::Option& option : engine::option_table()) {
+  for (const pipeline::Option& option : pipeline::option_table()) {
     const std::string name = command_line_spelling(option.name);
     if (arguments.given(name) && (group.empty() || option.group == group)) {
       values[option.name] = option.type == OptionType::kFlag ? "true" : arguments.raw(name);
@@ -47,15 +47,15 @@ OptionValues given_options(const program::Arguments& arguments, std::string_view
 }
 
 void add_read_options(program::CommandLine& line) {
-  for (const engine::Option& option : engine::option_table()) {
-    if (option.group == engine::kFileOptions && option.name != "on_bad_rows") {
+  for (const pipeline::Option& option : pipeline::option_table()) {
+    if (option.group == pipeline::kFileOptions && option.name != "on_bad_rows") {
       add_table_option(line, option);
     }
   }
 }
 
 table::ReadOptions parse_read_options(const program::Arguments& arguments) {
-  return engine::parse_training_options(given_options(arguments, engine::kFileOptions)).reading;
+  return pipeline::parse_training_options(given_options(arguments, pipeline::kFileOptions)).reading;
 }
 
 }  // namespace gradmill::client

@@ -4,7 +4,7 @@
 #include <string_view>
 
 #include "base/program/arguments.h"
-#include "engine/options/option_table.h"
+#include "pipeline/options/option_table.h"
 
 namespace gradmill::client {
 
@@ -13,7 +13,7 @@ inline constexpr const char* kTablesHelp =
     "stdin";
 
 /// Declares `option` and its aliases.
-void add_table_option(program::CommandLine& line, const engine::Option& option);
+void add_table_option(program::CommandLine& line, const pipeline::Option& option);
 /// Returns the options of the table that were given: those of `group`, or by default all.
 [[nodiscard]] OptionValues given_options(const program::Arguments& arguments,
                                          std::string_view group = {});

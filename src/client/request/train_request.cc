@@ -10,7 +10,7 @@
 #include "client/request/store_path.h"
 #include "client/request/table_options.h"
 #include "client/request/training_options.h"
-#include "engine/read/data_set.h"
+#include "pipeline/read/data_set.h"
 
 namespace gradmill::client {
 
@@ -77,7 +77,7 @@ std::optional<Request> parse_train(const std::vector<std::string>& words) {
   request.output_is_default = request.output.empty();
   if (request.output_is_default) {
     const std::string& table = request.tables.front();
-    request.output = (request.model.empty() ? engine::default_model_name(table) : request.model) +
+    request.output = (request.model.empty() ? pipeline::default_model_name(table) : request.model) +
                      ".safetensors";
   }
   request.threads = program::read_threads_option(*arguments).value_or(0);

@@ -29,8 +29,8 @@ void check_given_once(const program::Arguments& arguments,
   }
 }
 
-engine::TrainingOptions parse_positional_options(const program::Arguments& arguments,
-                                                 OptionValues values) {
+pipeline::TrainingOptions parse_positional_options(const program::Arguments& arguments,
+                                                   OptionValues values) {
   for (const auto& [argument, option] : kPositionalOptions) {
     const std::string name = command_line_spelling(option);
     if (name == "--epochs" && values.contains("steps_per_round")) {
@@ -46,7 +46,7 @@ engine::TrainingOptions parse_positional_options(const program::Arguments& argum
     }
   }
   try {
-    return engine::parse_training_options(values);
+    return pipeline::parse_training_options(values);
   } catch (const Error& error) {
     throw invalid_input(error.diagnostic().text([&](const std::string& name, const auto& value) {
       for (const auto& [argument, option] : kPositionalOptions) {
@@ -72,12 +72,12 @@ void add_training_options(program::CommandLine& line) {
               std::nullopt,
               "register the result as a version of this model (default: the table's name)")
       .flag("--help-all", "show all options and exit");
-  for (const engine::Option& option : engine::option_table()) {
+  for (const pipeline::Option& option : pipeline::option_table()) {
     line.group(std::string(option.group))
         .visibility(option.is_common ? Visibility::kCommon : Visibility::kAdvanced);
     add_table_option(line, option);
   }
-  for (const engine::WithdrawnOption& option : engine::withdrawn_options()) {
+  for (const pipeline::WithdrawnOption& option : pipeline::withdrawn_options()) {
     line.visibility(Visibility::kHidden)
         .option(command_line_spelling(option.name), "X", std::nullopt, "");
   }
@@ -93,9 +93,9 @@ void add_weight_option(program::CommandLine& line) {
 }
 
 TrainRequest read_training_options(const program::Arguments& arguments) {
-  for (const engine::WithdrawnOption& option : engine::withdrawn_options()) {
+  for (const pipeline::WithdrawnOption& option : pipeline::withdrawn_options()) {
     if (arguments.given(command_line_spelling(option.name))) {
-      engine::check_not_withdrawn(option.name);
+      pipeline::check_not_withdrawn(option.name);
     }
   }
   TrainRequest request;
@@ -113,9 +113,9 @@ TrainRequest read_training_options(const program::Arguments& arguments) {
     throw invalid_input("--targets: " + program::in_quotes(arguments.text("--targets")) +
                         " is not a number of columns; did you mean '--target'?");
   }
-  static_cast<engine::TrainingOptions&>(request) = arguments.given("<dir>")
-                                                       ? parse_positional_options(arguments, values)
-                                                       : engine::parse_training_options(values);
+  static_cast<pipeline::TrainingOptions&>(request) =
+      arguments.given("<dir>") ? parse_positional_options(arguments, values)
+                               : pipeline::parse_training_options(values);
   request.validation = arguments.text("--validation");
   request.timing = arguments.text("--timing");
   request.output = arguments.text("--output");

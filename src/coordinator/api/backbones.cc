@@ -6,9 +6,9 @@
 
 #include "base/mapped_file.h"
 #include "coordinator/api/job_submission.h"
-#include "engine/embed/embedding_cache.h"
-#include "engine/predict/prediction_job.h"
 #include "model/pretrained/runtime.h"
+#include "pipeline/embed/embedding_cache.h"
+#include "pipeline/prediction_job.h"
 #include "protocol/model_name.h"
 #include "wire/imported_backbone.h"
 #include "wire/node_slots.h"

@@ -6,7 +6,7 @@
 
 #include "coordinator/api/preparations.h"
 #include "coordinator/service/coordinator.h"
-#include "engine/embed/backbone_source.h"
+#include "pipeline/embed/backbone_source.h"
 
 namespace gradmill::coordinator::web {
 

@@ -10,7 +10,7 @@
 #include "coordinator/access/login_limit.h"
 #include "coordinator/api/site_options.h"
 #include "net/http/message.h"
-#include "rest/source_check.h"
+#include "serving/rest/source_check.h"
 
 namespace gradmill::coordinator::web {
 

@@ -106,13 +106,13 @@ EvaluationData::EvaluationData(const Call& call, const std::string& data_id, std
       // The largest reservation admits one evaluation at a time, to bound their CPU and memory.
       reservation_(call.backend.uploads, call.caller(), UINT64_MAX) {}
 
-engine::PredictionInput EvaluationData::read(const ServedModel& version,
-                                             const model::Signature& signature,
-                                             const std::vector<std::string>& keep) const {
+pipeline::PredictionInput EvaluationData::read(const ServedModel& version,
+                                               const model::Signature& signature,
+                                               const std::vector<std::string>& keep) const {
   constexpr std::size_t kEvaluatedOutputsMax = 50'000'000;
   const bool takes_images = version.backbone && version.backbone->input == InputKind::kImage;
   require_input(file_ || takes_images, version.model + " takes a file, not a folder of images");
-  engine::PredictionInput input =
+  pipeline::PredictionInput input =
       takes_images ? stored_images(call_.backend.files, data_id_)
                    : stored_input(call_.backend.uploads, *file_, version, signature, keep);
   const std::size_t outputs =

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "coordinator/api/route.h"
-#include "engine/predict/prediction_input.h"
+#include "pipeline/predict/prediction_input.h"
 
 namespace gradmill::coordinator::web {
 
@@ -31,9 +31,9 @@ class EvaluationData {
 
   /// Reads the data for one of the models. Throws Error(kInvalidInput) if it is unsuitable, or if
   /// the predictions of all models would be too large.
-  [[nodiscard]] engine::PredictionInput read(const ServedModel& version,
-                                             const model::Signature& signature,
-                                             const std::vector<std::string>& keep = {}) const;
+  [[nodiscard]] pipeline::PredictionInput read(const ServedModel& version,
+                                               const model::Signature& signature,
+                                               const std::vector<std::string>& keep = {}) const;
 
  private:
   const Call& call_;

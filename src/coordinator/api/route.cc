@@ -3,8 +3,8 @@
 #include "base/check.h"
 #include "base/digest.h"
 #include "base/plain_text.h"
-#include "rest/json_body.h"
-#include "rest/option_fields.h"
+#include "serving/rest/json_body.h"
+#include "serving/rest/option_fields.h"
 
 namespace gradmill::coordinator::web {
 

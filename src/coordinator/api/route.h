@@ -20,9 +20,9 @@
 #include "coordinator/api/table_models.h"
 #include "coordinator/api/uploads.h"
 #include "net/http/connection.h"
-#include "rest/embedded.h"
-#include "rest/json_body.h"
-#include "rest/route.h"
+#include "serving/rest/embedded.h"
+#include "serving/rest/json_body.h"
+#include "serving/rest/route.h"
 #include "wire/json.h"
 #include "wire/wire_convert.h"
 

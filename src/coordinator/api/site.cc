@@ -5,10 +5,10 @@
 #include <vector>
 
 #include "coordinator/api/routes/routes.h"
-#include "rest/inference/routes.h"
-#include "rest/router.h"
-#include "rest/static_files.h"
-#include "rest/status.h"
+#include "serving/rest/inference/routes.h"
+#include "serving/rest/router.h"
+#include "serving/rest/static_files.h"
+#include "serving/rest/status.h"
 
 namespace gradmill::coordinator::web {
 namespace {

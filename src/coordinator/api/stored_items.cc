@@ -5,8 +5,8 @@
 
 #include "base/lru_cache.h"
 #include "coordinator/api/job_submission.h"
-#include "engine/read/blob_files.h"
-#include "engine/read/idx_images.h"
+#include "pipeline/read/blob_files.h"
+#include "pipeline/read/idx_images.h"
 #include "table/read/array_table.h"
 
 namespace gradmill::coordinator::web {
@@ -47,10 +47,10 @@ std::size_t count_lines(table::ByteInput input) {
 }
 
 /// Reads the images of a stored IDX file, with the labels of its newest label file, if any.
-engine::ItemSet stored_idx_images(FileStore& store,
-                                  const std::string& reference,
-                                  std::vector<FileRef>* versions) {
-  engine::FileContents contents;
+pipeline::ItemSet stored_idx_images(FileStore& store,
+                                    const std::string& reference,
+                                    std::vector<FileRef>* versions) {
+  pipeline::FileContents contents;
   const auto add = [&](const FileRef& ref) {
     const FileManifest file = store.open(ref);
     contents[file.info.name] = file.extents;
@@ -60,9 +60,9 @@ engine::ItemSet stored_idx_images(FileStore& store,
   };
   const FileRef images = parse_file_ref(reference);
   add(images);
-  const engine::BlobFiles files(contents,
-                                [&](const BlobRef& chunk) { return store.read_chunk(chunk); });
-  require_input(engine::is_idx_image_file(images.name, files),
+  const pipeline::BlobFiles files(contents,
+                                  [&](const BlobRef& chunk) { return store.read_chunk(chunk); });
+  require_input(pipeline::is_idx_image_file(images.name, files),
                 quoted_value(reference, 200) +
                     " is neither an IDX file nor a folder of images; expected store:PREFIX/");
   for (const std::string& labels : table::label_file_paths(images.name)) {
@@ -71,7 +71,7 @@ engine::ItemSet stored_idx_images(FileStore& store,
       break;
     }
   }
-  return engine::read_idx_images(images.name, files);
+  return pipeline::read_idx_images(images.name, files);
 }
 
 }  // namespace
@@ -84,12 +84,12 @@ void check_item_count(std::size_t items) {
   }
 }
 
-engine::PredictionInput stored_images(FileStore& store,
-                                      const std::string& data_id,
-                                      std::size_t limit,
-                                      std::vector<FileRef>* versions) {
+pipeline::PredictionInput stored_images(FileStore& store,
+                                        const std::string& data_id,
+                                        std::size_t limit,
+                                        std::vector<FileRef>* versions) {
   if (!data_id.ends_with('/')) {
-    engine::ItemSet items = stored_idx_images(store, data_id, versions);
+    pipeline::ItemSet items = stored_idx_images(store, data_id, versions);
     items.resize(limit > 0 ? std::min(limit, items.size()) : items.size());
     return {.items = std::move(items)};
   }
@@ -97,8 +97,8 @@ engine::PredictionInput stored_images(FileStore& store,
       data_id.substr(data_id.starts_with(kStoreScheme) ? kStoreScheme.size() : 0);
   check_file_name(prefix.substr(0, prefix.size() - 1));
   const auto chunks = std::make_shared<ChunkCache>(4 * kFileChunkBytesMax);
-  engine::ItemSet items;
-  engine::ImageFilter filter;
+  pipeline::ItemSet items;
+  pipeline::ImageFilter filter;
   const auto is_full = [&] { return limit > 0 && items.size() == limit; };
   for (auto page = store.list(prefix, "", kFilesPerCallMax); !page.empty() && !is_full();
        page = store.list(prefix, page.back().name, kFilesPerCallMax)) {
@@ -113,7 +113,7 @@ engine::PredictionInput stored_images(FileStore& store,
       const auto read = [&store, chunks, ref = file.ref()] {
         return read_stored_image(store, ref, *chunks, kItemBytesMax);
       };
-      items.push_back({file.name, engine::class_folder(relative), read});
+      items.push_back({file.name, pipeline::class_folder(relative), read});
       check_item_count(items.size());
       if (versions != nullptr) {
         versions->push_back(file.ref());
@@ -123,30 +123,30 @@ engine::PredictionInput stored_images(FileStore& store,
   if (items.empty()) {
     throw Error(ErrorCode::kNotFound, "no images are stored below " + quoted_value(prefix, 200));
   }
-  engine::PredictionInput input = {.items = std::move(items)};
+  pipeline::PredictionInput input = {.items = std::move(items)};
   filter.report(input.warnings);
   return input;
 }
 
-engine::PredictionInput stored_texts(const Uploads& uploads,
-                                     const FileManifest& file,
-                                     const model::Signature& signature,
-                                     std::size_t limit) {
-  engine::ItemSet items;
+pipeline::PredictionInput stored_texts(const Uploads& uploads,
+                                       const FileManifest& file,
+                                       const model::Signature& signature,
+                                       std::size_t limit) {
+  pipeline::ItemSet items;
   Diagnostics warnings;
-  if (engine::is_text_table_name(file.info.name)) {
+  if (pipeline::is_text_table_name(file.info.name)) {
     const table::Table texts = uploads.read(file,
                                             {.format = signature.encoder.header().format,
                                              .expected = signature.text_columns,
                                              .needed = signature.used_columns()});
     check_item_count(texts.rows());
-    items = engine::table_texts(texts, signature, {}, warnings);
+    items = pipeline::table_texts(texts, signature, {}, warnings);
     for (Diagnostic& warning : warnings) {
       warning.remedy = {};  // The request has no field that selects a column.
     }
   } else {
     check_item_count(count_lines(uploads.stream(file)));
-    items = engine::line_texts(uploads.stream(file));
+    items = pipeline::line_texts(uploads.stream(file));
   }
   if (limit > 0 && items.size() > limit) {
     items.resize(limit);
@@ -154,21 +154,21 @@ engine::PredictionInput stored_texts(const Uploads& uploads,
   return {.items = std::move(items), .warnings = std::move(warnings)};
 }
 
-engine::PredictionInput stored_input(const Uploads& uploads,
-                                     const FileManifest& file,
-                                     const ServedModel& version,
-                                     const model::Signature& signature,
-                                     const std::vector<std::string>& keep,
-                                     std::size_t limit) {
-  if (limit > 0 || !engine::reads_table_rows(version, file.info.name)) {
+pipeline::PredictionInput stored_input(const Uploads& uploads,
+                                       const FileManifest& file,
+                                       const ServedModel& version,
+                                       const model::Signature& signature,
+                                       const std::vector<std::string>& keep,
+                                       std::size_t limit) {
+  if (limit > 0 || !pipeline::reads_table_rows(version, file.info.name)) {
     return stored_texts(uploads, file, signature, limit);
   }
-  table::Table table = uploads.read(file, engine::input_read_options(signature, {}, keep));
+  table::Table table = uploads.read(file, pipeline::input_read_options(signature, {}, keep));
   signature.check_encoded_size(table.rows(), kEncodedBytesMax);
   if (signature.takes_items()) {
     check_item_count(table.rows());
   }
-  return engine::identified_table_input(signature, std::move(table), file.info.name, keep);
+  return pipeline::identified_table_input(signature, std::move(table), file.info.name, keep);
 }
 
 }  // namespace gradmill::coordinator::web

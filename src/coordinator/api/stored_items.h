@@ -8,32 +8,32 @@
 #include <string>
 
 #include "coordinator/api/uploads.h"
-#include "engine/predict/prediction_input.h"
+#include "pipeline/predict/prediction_input.h"
 
 namespace gradmill::coordinator::web {
 
 /// Lists the images below `[store:]PREFIX/`, labelled by their folders, or reads those of an IDX
 /// file, for which the caller must hold a reservation. `store` must outlive the items. Throws
 /// Error(kNotFound) if there are none. Appends their files to `versions`, if set.
-[[nodiscard]] engine::PredictionInput stored_images(FileStore& store,
-                                                    const std::string& data_id,
-                                                    std::size_t limit = 0,
-                                                    std::vector<FileRef>* versions = nullptr);
+[[nodiscard]] pipeline::PredictionInput stored_images(FileStore& store,
+                                                      const std::string& data_id,
+                                                      std::size_t limit = 0,
+                                                      std::vector<FileRef>* versions = nullptr);
 
-/// Reads a stored file like engine::read_texts(). The caller must hold a reservation.
-[[nodiscard]] engine::PredictionInput stored_texts(const Uploads& uploads,
-                                                   const FileManifest& file,
-                                                   const model::Signature& signature,
-                                                   std::size_t limit);
+/// Reads a stored file like pipeline::read_texts(). The caller must hold a reservation.
+[[nodiscard]] pipeline::PredictionInput stored_texts(const Uploads& uploads,
+                                                     const FileManifest& file,
+                                                     const model::Signature& signature,
+                                                     std::size_t limit);
 
-/// Reads a stored file as the table rows or texts of a model; see engine::identified_table_input().
-/// The caller must hold a reservation.
-[[nodiscard]] engine::PredictionInput stored_input(const Uploads& uploads,
-                                                   const FileManifest& file,
-                                                   const ServedModel& version,
-                                                   const model::Signature& signature,
-                                                   const std::vector<std::string>& keep,
-                                                   std::size_t limit = 0);
+/// Reads a stored file as the table rows or texts of a model; see
+/// pipeline::identified_table_input(). The caller must hold a reservation.
+[[nodiscard]] pipeline::PredictionInput stored_input(const Uploads& uploads,
+                                                     const FileManifest& file,
+                                                     const ServedModel& version,
+                                                     const model::Signature& signature,
+                                                     const std::vector<std::string>& keep,
+                                                     std::size_t limit = 0);
 
 /// Throws Error(kInvalidInput) if a list of `count` items would take too much of the coordinator's
 /// memory.

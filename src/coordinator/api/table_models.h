@@ -10,7 +10,7 @@
 #include "coordinator/api/uploads.h"
 #include "coordinator/service/coordinator.h"
 #include "coordinator/serving/remote_predictor.h"
-#include "rest/inference/model_host.h"
+#include "serving/rest/inference/model_host.h"
 
 namespace gradmill::coordinator::web {
 

@@ -2,7 +2,7 @@
 
 #include "coordinator/api/backbones.h"
 #include "coordinator/api/job_submission.h"
-#include "engine/pipeline/submission.h"
+#include "pipeline/submission.h"
 #include "protocol/backbone_name.h"
 #include "protocol/model_name.h"
 #include "table/table_codec.h"
@@ -29,15 +29,15 @@ std::string stored_path(const std::string& name) {
   return name.starts_with(kStoreScheme) ? name : std::string(kStoreScheme) + name;
 }
 
-engine::Resolvers coordinator_resolvers(Call& call, const NodeFilter& nodes) {
+pipeline::Resolvers coordinator_resolvers(Call& call, const NodeFilter& nodes) {
   Backend& backend = call.backend;
-  engine::Resolvers resolvers;
+  pipeline::Resolvers resolvers;
   resolvers.stored_file = [&backend](const FileRef& ref) {
     const FileManifest file = backend.uploads.open(std::string(kStoreScheme) + ref.text());
-    return engine::StoredFile{file.info.ref(), file.extents};
+    return pipeline::StoredFile{file.info.ref(), file.extents};
   };
   resolvers.stored_directory = [&files = backend.files](const std::string& prefix) {
-    std::vector<engine::StoredFile> all;
+    std::vector<pipeline::StoredFile> all;
     for (auto page = files.list(prefix, "", kFilesPerCallMax); !page.empty();
          page = files.list(prefix, page.back().name, kFilesPerCallMax)) {
       for (const FileVersion& file : page) {
@@ -51,7 +51,7 @@ engine::Resolvers coordinator_resolvers(Call& call, const NodeFilter& nodes) {
     return results.is_result(ref) ? results.get_blob(ref) : backend.files.read_chunk(ref);
   };
   resolvers.backbone = [&backend, user = call.principal.user](const std::string& name) {
-    return engine::registered_backbone(*backend.predictor.served(
+    return pipeline::registered_backbone(*backend.predictor.served(
         resolve_backbone(backend.coordinator, backend.preparations, name, user)));
   };
   resolvers.check_finetune = [&backend, nodes] {
@@ -62,7 +62,7 @@ engine::Resolvers coordinator_resolvers(Call& call, const NodeFilter& nodes) {
 }
 
 wire::JobAccepted submit_training(Call& call, const wire::TrainDataRequest& request) {
-  engine::TrainingOptions options = engine::parse_training_options(request.options);
+  pipeline::TrainingOptions options = pipeline::parse_training_options(request.options);
   Submission submission = submission_of(request, call.principal.user);
   if (options.budget.count() > 0) {
     options.slots =
@@ -70,13 +70,13 @@ wire::JobAccepted submit_training(Call& call, const wire::TrainDataRequest& requ
   }
   wire::JobAccepted accepted;
   accepted.job_id = call.subject = submission.id;
-  const engine::DataPaths paths = {
+  const pipeline::DataPaths paths = {
       {stored_path(request.data_id)},
       request.validation_id.empty() ? "" : stored_path(request.validation_id)};
-  engine::TrainingJob job = engine::create_training_job(
+  pipeline::TrainingJob job = pipeline::create_training_job(
       paths, options, coordinator_resolvers(call, submission.options.nodes));
   submission.options.model =
-      request.model.empty() ? engine::default_model_name(paths.training.front()) : request.model;
+      request.model.empty() ? pipeline::default_model_name(paths.training.front()) : request.model;
   check_model_name(submission.options.model);
   submission.options.record_inputs(job.inputs, job.blobs);
   submit_job(
@@ -86,12 +86,12 @@ wire::JobAccepted submit_training(Call& call, const wire::TrainDataRequest& requ
 
 wire::DataDescription describe_stored_images(Call& call, const wire::DescribeDataRequest& request) {
   const std::string path = stored_path(request.data_id);
-  engine::TrainingOptions options = engine::parse_training_options(request.options);
+  pipeline::TrainingOptions options = pipeline::parse_training_options(request.options);
   options.backbone = default_image_backbone();  // IDX files are then images, not tables.
   // A small IDX file can expand to a gigabyte of pixels.
   const Uploads::Reservation reservation(call.backend.uploads, call.caller(), UINT64_MAX);
   const std::optional<table::Schema> schema =
-      engine::describe_image_folders({{path}}, options, coordinator_resolvers(call, {}));
+      pipeline::describe_image_folders({{path}}, options, coordinator_resolvers(call, {}));
   if (!schema) {
     throw invalid_input(
         quoted_name(path) +
@@ -100,7 +100,7 @@ wire::DataDescription describe_stored_images(Call& call, const wire::DescribeDat
   wire::DataDescription description;
   description.file.data_id = path;
   description.file.name = path.substr(kStoreScheme.size());
-  description.model = engine::default_model_name(path);
+  description.model = pipeline::default_model_name(path);
   description.__set_schema(wire::to_wire(*schema));
   return description;
 }

@@ -4,7 +4,7 @@
 #include <wire/web_types.h>
 
 #include "coordinator/api/route.h"
-#include "engine/pipeline/submission.h"
+#include "pipeline/submission.h"
 
 namespace gradmill::coordinator::web {
 
@@ -12,7 +12,7 @@ namespace gradmill::coordinator::web {
 [[nodiscard]] std::string stored_path(const std::string& name);
 
 /// Looks names up in the coordinator's store and registry, for a job that runs on `nodes`.
-[[nodiscard]] engine::Resolvers coordinator_resolvers(Call& call, const NodeFilter& nodes);
+[[nodiscard]] pipeline::Resolvers coordinator_resolvers(Call& call, const NodeFilter& nodes);
 
 /// Queues a job durably, without reading its data. Throws like submit_job().
 [[nodiscard]] wire::JobAccepted submit_training(Call& call, const wire::TrainDataRequest& request);

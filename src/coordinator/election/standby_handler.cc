@@ -6,7 +6,7 @@
 #include <thrift/TDispatchProcessor.h>
 #include <wire/CoordinatorService.h>
 
-#include "rest/status.h"
+#include "serving/rest/status.h"
 
 namespace gradmill::coordinator {
 namespace {

@@ -73,7 +73,7 @@ class ModelRegistry {
 
   /// Points an alias to a version. If `incumbent` is set, the alias must still point to that
   /// version, or be new if it is 0. `force` records that the caller skipped
-  /// engine::check_promotion(). If the alias already points to the version, the result has `from`
+  /// pipeline::check_promotion(). If the alias already points to the version, the result has `from`
   /// equal to `to`.
   AliasMove promote(std::string_view reference,
                     const std::string& alias,

@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "base/error.h"
-#include "engine/pipeline/preparer.h"
 #include "job/kinds.h"
+#include "pipeline/preparer.h"
 #include "wire/description.h"
 
 namespace gradmill::coordinator {
@@ -83,7 +83,7 @@ job::BlobLoader Coordinator::input_loader() {
 }
 
 KindFactory Coordinator::kind_factory() {
-  const auto preparer = engine::make_preparer(
+  const auto preparer = pipeline::make_preparer(
       options_.embedding_cache, std::bind_front(&BlobRepository::store_input, &blobs_));
   return [this, preparer](const job::Definition& definition, const job::DurableState& state) {
     return job::make_kind(

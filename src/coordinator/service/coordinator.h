@@ -32,8 +32,8 @@
 #include "coordinator/service/statistics/task_timer.h"
 #include "coordinator/service/submissions.h"
 #include "coordinator/service/work_listener.h"
-#include "engine/embed/embedding_cache.h"
 #include "model/evaluation/validation_rows.h"
+#include "pipeline/embed/embedding_cache.h"
 
 namespace gradmill::coordinator {
 
@@ -43,7 +43,7 @@ struct CoordinatorOptions {
   CacheOptions cache{};
   std::uint32_t jobs_max = 1000;       ///< The maximum number of unfinished jobs.
   std::uint32_t unfetched_max = 5000;  ///< With this many unfetched results, new jobs are refused.
-  engine::EmbeddingCacheOptions embedding_cache{};
+  pipeline::EmbeddingCacheOptions embedding_cache{};
 };
 
 /// Owns the service's components and their threads. Passes node events to the scheduler, and the

@@ -18,7 +18,7 @@
 #include "base/event_log.h"
 #include "base/freed_memory.h"
 #include "coordinator/service/blob_repository.h"
-#include "engine/predict/stored_output.h"
+#include "pipeline/predict/stored_output.h"
 
 namespace gradmill::coordinator {
 namespace {
@@ -65,7 +65,7 @@ class JobComputations::Pool {
 
 JobComputations::JobComputations(SharedScheduler& scheduler,
                                  job::BlobLoader load,
-                                 engine::BlobSink store)
+                                 pipeline::BlobSink store)
     : scheduler_(scheduler),
       load_(std::move(load)),
       store_(std::move(store)),
@@ -143,17 +143,17 @@ void JobComputations::write_output(const Job& job, const std::stop_token& token)
     const JobSpecification& specification = *job.definition.specification;
     const auto file = std::make_shared<OutputFile>(OutputFile{job.options.output.name, {}});
     job::Commit last = {job.durable.summary};
-    engine::PredictionFile written;
+    pipeline::PredictionFile written;
     if (specification.prediction()->source) {  // The nodes have written it.
       written =
-          engine::PredictionFile::decode(*load_(job.durable.outputs.at(job::kFileOutput)).bytes);
+          pipeline::PredictionFile::decode(*load_(job.durable.outputs.at(job::kFileOutput)).bytes);
     } else {
       const auto keep = [&](std::string bytes) {
         const Blob chunk = make_blob(std::move(bytes));
         file->pins.push_back(store_(chunk));
         return chunk.ref;
       };
-      written = engine::write_stored_output(
+      written = pipeline::write_stored_output(
           specification, job.durable, job.options.output, load_, keep, token);
       last.outputs[job::kFileOutput] = make_blob(written.encode());
     }

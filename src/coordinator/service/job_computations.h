@@ -11,7 +11,7 @@
 
 #include "coordinator/service/model_building.h"
 #include "coordinator/service/shared_scheduler.h"
-#include "engine/pipeline/preparer.h"
+#include "pipeline/preparer.h"
 
 namespace gradmill::coordinator {
 
@@ -22,7 +22,7 @@ namespace gradmill::coordinator {
 class JobComputations {
  public:
   /// Starts the threads. `scheduler` must outlive this object.
-  JobComputations(SharedScheduler& scheduler, job::BlobLoader load, engine::BlobSink store);
+  JobComputations(SharedScheduler& scheduler, job::BlobLoader load, pipeline::BlobSink store);
   JobComputations(const JobComputations&) = delete;
   JobComputations& operator=(const JobComputations&) = delete;
   ~JobComputations();
@@ -70,7 +70,7 @@ class JobComputations {
 
   SharedScheduler& scheduler_;
   const job::BlobLoader load_;
-  const engine::BlobSink store_;
+  const pipeline::BlobSink store_;
   std::map<RunId, std::stop_source> runs_;
   std::map<std::string, Finalization> finalizations_;                       // By job.
   std::multimap<std::string, std::weak_ptr<const std::string>> obstacles_;  // By job.

@@ -7,12 +7,12 @@
 #include <fmt/core.h>
 
 #include "base/error.h"
-#include "engine/pipeline/preparer.h"
 #include "ml/train_shard.h"
 #include "ml/training/server_optimizer.h"
 #include "model/evaluation/trained_model.h"
 #include "model/formats/item_shard.h"
 #include "model/formats/shard_blob.h"
+#include "pipeline/preparer.h"
 #include "protocol/row_mark.h"
 #include "protocol/specification_check.h"
 
@@ -156,7 +156,7 @@ JobAdded admit_job(const std::string& id,
              plan != nullptr && !plan->source) {
     rows = checked_rows(*plan, specification->shards, load);
   } else {
-    engine::check_source(*specification, load);
+    pipeline::check_source(*specification, load);
   }
   JobAdded added{id, {specification, std::move(rows)}};
   added.initial = job::initial_commit(added.definition, load);

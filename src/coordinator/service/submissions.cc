@@ -8,8 +8,8 @@
 
 #include "base/error.h"
 #include "coordinator/service/job_intake.h"
-#include "engine/predict/stored_output.h"
 #include "model/evaluation/trained_model.h"
+#include "pipeline/predict/stored_output.h"
 #include "protocol/model_name.h"
 #include "protocol/node_status.h"
 #include "protocol/not_durable.h"
@@ -30,7 +30,7 @@ void check_submit_options(const SubmitOptions& options, const JobSpecification& 
   if (options.output != StoredOutput()) {
     require_input(specification.prediction() != nullptr,
                   "only a prediction job writes a stored file");
-    engine::check_stored_output(options.output, specification.prediction()->model);
+    pipeline::check_stored_output(options.output, specification.prediction()->model);
   }
   if (!is_valid(options.priority)) {
     throw invalid_input(

@@ -7,7 +7,7 @@
 
 #include "ml/ensemble/byte_archive.h"
 #include "ml/ensemble/fold_metrics.h"
-#include "ml/rounds/mlp_rounds.h"
+#include "ml/learners/mlp/mlp_rounds.h"
 #include "ml/rounds/quantization.h"
 
 namespace gradmill::ml {

@@ -7,7 +7,7 @@
 #include <numeric>
 
 #include "base/binary_codec.h"
-#include "ml/mlp/mlp_learner.h"
+#include "ml/learners/mlp/mlp_learner.h"
 #include "model/evaluation/difficulty.h"
 #include "model/evaluation/prediction_intervals.h"
 #include "model/formats/shard_blob.h"

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "base/error.h"
-#include "ml/mlp/mlp_member.h"
+#include "ml/learners/mlp/mlp_member.h"
 #include "ml/parameter_bytes.h"
 #include "model/exchange/onnx_inputs.h"
 #include "model/exchange/onnx_member.h"

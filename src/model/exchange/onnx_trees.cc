@@ -2,7 +2,7 @@
 #include <optional>
 #include <utility>
 
-#include "ml/trees/tree_member.h"
+#include "ml/learners/trees/tree_member.h"
 #include "model/exchange/onnx_inputs.h"
 #include "model/exchange/onnx_member.h"
 

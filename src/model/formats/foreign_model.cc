@@ -6,7 +6,7 @@
 
 #include "base/formats/text.h"
 #include "base/plain_text.h"
-#include "ml/mlp/mlp_member.h"
+#include "ml/learners/mlp/mlp_member.h"
 
 namespace gradmill::formats {
 namespace {

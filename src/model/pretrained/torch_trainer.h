@@ -4,8 +4,8 @@
 #include <memory>
 #include <stop_token>
 
-#include "ml/vision/cnn_config.h"
-#include "ml/vision/network_trainer.h"
+#include "ml/learners/cnn/cnn_config.h"
+#include "ml/learners/cnn/network_trainer.h"
 
 namespace gradmill::model {
 

@@ -3,9 +3,9 @@
 
 #include <gtest/gtest.h>
 
+#include "api/local/local_training.h"
 #include "coordinator/service/service_fixture.h"
-#include "engine/local/local_training.h"
-#include "ml/mlp/mlp_learner.h"
+#include "ml/learners/mlp/mlp_learner.h"
 #include "ml/stump_learner.h"
 #include "model/model.h"
 #include "protocol/specification_codec.h"
@@ -72,7 +72,7 @@ class CustomLearner : public ServiceTest {
     const wire::JobStatus status = train_on_cluster({rival, stump(4)});
     ASSERT_EQ(status.registered, "m@1") << status.message;
     const job::AssembledModel local =
-        engine::train_locally({specification_, blobs_}, {.threads = 2});
+        pipeline::train_locally({specification_, blobs_}, {.threads = 2});
     EXPECT_EQ(status.parameters_sha256, wire::to_wire(ml::parameters_digest(local.file.members)));
     EXPECT_EQ(status.metrics, local.metrics);
 

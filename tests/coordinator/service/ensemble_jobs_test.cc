@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "coordinator/service/service_fixture.h"
-#include "ml/mlp/mlp_learner.h"
+#include "ml/learners/mlp/mlp_learner.h"
 #include "model/formats/model_file.h"
 
 namespace gradmill::coordinator {

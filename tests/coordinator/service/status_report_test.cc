@@ -9,7 +9,7 @@
 #include <thrift/protocol/TBinaryProtocol.h>
 #include <thrift/transport/TTransportUtils.h>
 
-#include "ml/mlp/mlp_learner.h"
+#include "ml/learners/mlp/mlp_learner.h"
 #include "protocol/specification_check.h"
 
 namespace gradmill::coordinator {

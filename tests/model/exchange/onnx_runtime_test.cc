@@ -11,7 +11,7 @@
 #include <nlohmann/json.hpp>
 #include <onnx/checker.h>
 
-#include "ml/mlp/mlp_member.h"
+#include "ml/learners/mlp/mlp_member.h"
 #include "ml/parameter_bytes.h"
 #include "ml/predictor.h"
 #include "model/exchange/onnx_file.h"

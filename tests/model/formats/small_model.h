@@ -1,7 +1,7 @@
 // Small models for the serialisation tests.
 #pragma once
 
-#include "ml/mlp/mlp_member.h"
+#include "ml/learners/mlp/mlp_member.h"
 #include "ml/parameter_bytes.h"
 #include "model/formats/model_file.h"
 #include "model/formats/stored_model.h"

@@ -5,7 +5,7 @@
 
 #include "base/utc_time.h"
 #include "coordinator/access/enrollments.h"
-#include "rest/metric_families.h"
+#include "serving/rest/metric_families.h"
 
 namespace gradmill::coordinator::web {
 namespace {

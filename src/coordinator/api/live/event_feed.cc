@@ -4,7 +4,7 @@
 
 #include "base/utc_time.h"
 #include "net/rpc/process_setup.h"
-#include "rest/json_body.h"
+#include "serving/rest/json_body.h"
 #include "wire/json.h"
 
 namespace gradmill::coordinator::web {

@@ -5,7 +5,7 @@
 
 #include "coordinator/api/live/timeline.h"
 #include "model/monitoring/input_monitor.h"
-#include "rest/inference/input_metrics.h"
+#include "serving/rest/inference/input_metrics.h"
 
 namespace gradmill::coordinator::web {
 namespace {

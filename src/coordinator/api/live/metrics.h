@@ -9,7 +9,7 @@
 #include "coordinator/service/coordinator.h"
 #include "coordinator/service/work_listener.h"
 #include "coordinator/serving/prediction_listener.h"
-#include "rest/inference/request_metrics.h"
+#include "serving/rest/inference/request_metrics.h"
 
 namespace gradmill::coordinator::web {
 

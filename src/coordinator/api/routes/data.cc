@@ -6,12 +6,12 @@
 #include "coordinator/api/training.h"
 #include "coordinator/service/file_report.h"
 #include "coordinator/service/file_stream.h"
-#include "engine/pipeline/stored_prediction.h"
-#include "engine/plan/folds.h"
-#include "engine/plan/training_job.h"
-#include "engine/predict/prediction_job.h"
-#include "engine/predict/stored_output.h"
-#include "rest/embedded.h"
+#include "pipeline/plan/folds.h"
+#include "pipeline/plan/training_job.h"
+#include "pipeline/predict/stored_output.h"
+#include "pipeline/prediction_job.h"
+#include "pipeline/stored_prediction.h"
+#include "serving/rest/embedded.h"
 #include "wire/diagnostic_convert.h"
 #include "wire/prediction_convert.h"
 #include "wire/schema_convert.h"
@@ -54,7 +54,7 @@ wire::DataPage list_data(Call& call, const wire::PageRequest& request) {
   const wire::FilePage files = list_files(call.backend.files, query);
   wire::DataPage page;
   for (const wire::FileInfo& file : files.files) {
-    if (!engine::is_image_name(file.name)) {
+    if (!pipeline::is_image_name(file.name)) {
       page.data.push_back(report_table(file));
     }
   }
@@ -68,7 +68,7 @@ wire::DataPage list_data(Call& call, const wire::PageRequest& request) {
 table::Schema trainable_schema(table::Table& table, table::SchemaOptions options) {
   options.uses_text = true;
   table::Schema schema = table::infer_schema(table, options);
-  for (Diagnostic& suggestion : engine::split_suggestions(table, schema)) {
+  for (Diagnostic& suggestion : pipeline::split_suggestions(table, schema)) {
     schema.warnings.push_back(std::move(suggestion));
   }
   return schema;
@@ -92,14 +92,14 @@ wire::DataDescription describe_data(Call& call, const wire::DescribeDataRequest&
   if (request.data_id.ends_with('/')) {
     return describe_stored_images(call, request);
   }
-  const engine::TrainingOptions options = engine::parse_training_options(request.options);
+  const pipeline::TrainingOptions options = pipeline::parse_training_options(request.options);
   const FileManifest file = call.backend.uploads.open(request.data_id);
   const Uploads::Reservation reservation(
       call.backend.uploads, call.caller(), call.backend.uploads.bytes_to_reserve(file));
   wire::DataDescription description;
   description.file = report_table(report_file(file.info));
   table::Table table = call.backend.uploads.read(file, options.reading);
-  description.model = engine::default_model_name(description.file.data_id);
+  description.model = pipeline::default_model_name(description.file.data_id);
   description.names = names_in(table);
   description.preview = preview_of(table);
   try {
@@ -135,8 +135,8 @@ StoredOutput requested_output(const wire::PredictDataRequest& request, const Ser
   if (request.output.empty()) {
     require_input(output == StoredOutput(), "'threshold', 'interval' and 'top' require 'output'");
   } else {
-    output.name = engine::stored_output_name(request.output);
-    engine::check_stored_output(output, model);
+    output.name = pipeline::stored_output_name(request.output);
+    pipeline::check_stored_output(output, model);
   }
   return output;
 }
@@ -158,18 +158,18 @@ wire::JobAccepted predict_data(Call& call, const wire::PredictDataRequest& reque
   call.subject = submission.id;
   submission.options.output = requested_output(request, plan.model);
   require_input(request.keep.empty() ||
-                    (limit == 0 &&
-                     engine::reads_table_rows(plan.model, parse_store_path(request.data_id).name)),
+                    (limit == 0 && pipeline::reads_table_rows(
+                                       plan.model, parse_store_path(request.data_id).name)),
                 "'keep' applies only to table rows");
 
   std::optional<Uploads::Reservation> reservation;
-  std::optional<engine::PredictionJob> job =
-      engine::make_stored_prediction_job({.path = stored_path(request.data_id),
-                                          .output = submission.options.output,
-                                          .keep = request.keep,
-                                          .allows_small_input = request.data_id.ends_with('/')},
-                                         plan,
-                                         coordinator_resolvers(call, {}));
+  std::optional<pipeline::PredictionJob> job =
+      pipeline::make_stored_prediction_job({.path = stored_path(request.data_id),
+                                            .output = submission.options.output,
+                                            .keep = request.keep,
+                                            .allows_small_input = request.data_id.ends_with('/')},
+                                           plan,
+                                           coordinator_resolvers(call, {}));
   if (!job) {
     const bool takes_images = model->item_columns.holds_images;
     const bool is_folder = takes_images && request.data_id.ends_with('/');
@@ -179,7 +179,7 @@ wire::JobAccepted predict_data(Call& call, const wire::PredictDataRequest& reque
     submission.reservation =
         &reservation.emplace(uploads, call.caller(), uploads.bytes_to_reserve(file));
     std::vector<FileRef> inputs;
-    engine::PredictionInput input;
+    pipeline::PredictionInput input;
     if (takes_images) {
       input = stored_images(call.backend.files, request.data_id, limit, &inputs);
     } else {
@@ -187,7 +187,7 @@ wire::JobAccepted predict_data(Call& call, const wire::PredictDataRequest& reque
       input = stored_input(uploads, file, plan.model, signature, request.keep, limit);
       input.warnings = input.all_warnings();
     }
-    job = engine::make_prediction_job(input, signature, plan);
+    job = pipeline::make_prediction_job(input, signature, plan);
     job->inputs = std::move(inputs);
   }
   submission.options.record_inputs(job->inputs, job->blobs);

@@ -7,8 +7,8 @@
 #include "base/formats/strict_json.h"
 #include "coordinator/api/model_data.h"
 #include "coordinator/api/routes/routes.h"
-#include "engine/evaluate/report.h"
 #include "model/evaluation/plots.h"
+#include "pipeline/evaluate/report.h"
 #include "protocol/model_name.h"
 
 namespace gradmill::coordinator::web {
@@ -98,7 +98,7 @@ nlohmann::ordered_json evaluate_stored(const Call& call, const wire::EvaluationR
       .weight = request.weight,
       .resamples = wire::unsigned_from<std::uint32_t>(request.resamples, "'resamples'"),
       .seed = wire::unsigned_from<std::uint32_t>(request.seed, "'seed'")};
-  engine::ComparisonBuilder builder(options);
+  pipeline::ComparisonBuilder builder(options);
   const EvaluationData data(call, request.data_id, request.models.size());
   std::stop_source abandoned;
   const std::jthread watcher = stop_on_hang_up(call, abandoned);
@@ -111,7 +111,7 @@ nlohmann::ordered_json evaluate_stored(const Call& call, const wire::EvaluationR
     };
     builder.add(version_reference(version->model, version->version), *loaded, read, run);
   }
-  return engine::evaluation_report(std::move(builder).finish(), request.data_id, options, run);
+  return pipeline::evaluation_report(std::move(builder).finish(), request.data_id, options, run);
 }
 
 wire::Evaluation evaluate_models(Call& call, const wire::EvaluationRequest& request) {
@@ -120,7 +120,7 @@ wire::Evaluation evaluate_models(Call& call, const wire::EvaluationRequest& requ
 
 http::Response evaluation_page(Call& call, const wire::EvaluationRequest& request) {
   return {.type = "text/html",
-          .body = engine::report_html(engine::report_text(evaluate_stored(call, request))),
+          .body = pipeline::report_html(pipeline::report_text(evaluate_stored(call, request))),
           .headers = {attachment_header("report.html")}};
 }
 

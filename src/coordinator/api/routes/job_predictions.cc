@@ -1,6 +1,6 @@
 #include "coordinator/api/routes/routes.h"
-#include "engine/predict/class_decision.h"
-#include "engine/predict/prediction_writer.h"
+#include "pipeline/predict/class_decision.h"
+#include "pipeline/predict/prediction_writer.h"
 #include "wire/job_convert.h"
 #include "wire/prediction_convert.h"
 
@@ -64,7 +64,7 @@ http::Response job_output(Call& call, const wire::JobOutputRequest& request) {
                         job.status,
                         wire::unsigned_from<std::uint64_t>(request.first_row, "the first row"),
                         rows);
-  if (const auto threshold = engine::Threshold::parse(request.threshold, *version)) {
+  if (const auto threshold = pipeline::Threshold::parse(request.threshold, *version)) {
     threshold->apply(known.predictions, version->layout);
   }
   if (request.acknowledge && known.ended && call.principal.role >= Role::OPERATOR) {
@@ -78,9 +78,9 @@ http::Response job_output(Call& call, const wire::JobOutputRequest& request) {
     page["names"] = known.names;
   }
   http::Response response = {.type = kJson};
-  engine::PredictionWriter writer(model.outputs,
-                                  {.intervals = model.intervals},
-                                  [&](std::string_view bytes) { response.body += bytes; });
+  pipeline::PredictionWriter writer(model.outputs,
+                                    {.intervals = model.intervals},
+                                    [&](std::string_view bytes) { response.body += bytes; });
   writer.write(known.predictions.view(version->layout));
   // The submission returned the other warnings.
   writer.finish(RowWarnings(known.predictions.view(version->layout)).appended_to({}),

@@ -3,9 +3,9 @@
 #include <utility>
 
 #include "coordinator/api/routes/routes.h"
-#include "engine/partition/partitioned_prediction.h"
-#include "engine/predict/prediction_input.h"
-#include "engine/predict/prediction_writer.h"
+#include "pipeline/predict/prediction_input.h"
+#include "pipeline/predict/prediction_writer.h"
+#include "pipeline/workflow/partitioned_prediction.h"
 #include "protocol/model_name.h"
 #include "table/read/read_table.h"
 #include "wire/job_convert.h"
@@ -25,7 +25,7 @@ void check_job_unchanged(const wire::JobStatus& job, bool is_unchanged) {
 void write_all_predictions(Coordinator& coordinator,
                            const wire::JobStatus& job,
                            const PredictionLayout& layout,
-                           engine::PredictionWriter& writer) {
+                           pipeline::PredictionWriter& writer) {
   constexpr std::uint32_t kRowsAtOnce = 16'384;
   while (std::cmp_less(writer.rows(), job.prediction.rows)) {
     const JobPredictions part =
@@ -45,14 +45,15 @@ SharedBytes predicted_table(const Call& call,
   Uploads& uploads = call.backend.uploads;
   const Uploads::Reservation reservation(uploads, call.caller(), uploads.bytes_to_reserve(file));
   table::RawRows input;
-  const table::ReadOptions options = engine::input_read_options(*model.signature);
+  const table::ReadOptions options = pipeline::input_read_options(*model.signature);
   const std::size_t rows = table::read_untrusted_table(uploads.stream(file), options, input).rows();
   check_job_unchanged(job, std::cmp_equal(rows, job.prediction.rows));
   BlobBuffer csv =
       coordinator.blobs().cache().allocate(input.text.size() + rows * model.csv_row_bytes);
-  engine::PredictionWriter writer(model.outputs,
-                                  {.format = engine::OutputFormat::kAppendedCsv, .input = &input},
-                                  [&](std::string_view bytes) { csv.append(bytes); });
+  pipeline::PredictionWriter writer(
+      model.outputs,
+      {.format = pipeline::OutputFormat::kAppendedCsv, .input = &input},
+      [&](std::string_view bytes) { csv.append(bytes); });
   write_all_predictions(coordinator, job, model.served->layout, writer);
   return coordinator.blobs().cache().hold(csv.finish());
 }
@@ -65,7 +66,7 @@ http::Response download_job_table(Call& call, const wire::GetJobRequest& request
   }
   const ServedModel served = wire::prediction_plan_of(job).model;
   const std::vector<FileRef> inputs = call.backend.coordinator.jobs().inputs(request.job_id);
-  if (inputs.size() != 1 || engine::takes_items(served)) {
+  if (inputs.size() != 1 || pipeline::takes_items(served)) {
     throw invalid_input(
         "job '" + request.job_id +
         "' was not submitted with an uploaded table; request its /predictions instead");
@@ -104,8 +105,8 @@ SharedBytes predictions_csv(const Call& call, const wire::GetJobResponse& job) {
   const auto rows = static_cast<std::uint64_t>(job.status.prediction.rows);
   const TableModel model = rest::describe_outputs(std::make_shared<ServedModel>(plan.model),
                                                   training_header(call, plan.model));
-  engine::OutputOptions options = {.format = engine::OutputFormat::kCsv,
-                                   .has_names = engine::takes_items(plan.model)};
+  pipeline::OutputOptions options = {.format = pipeline::OutputFormat::kCsv,
+                                     .has_names = pipeline::takes_items(plan.model)};
   // Without names, the writer holds all predictions until it finishes.
   call.exchange.reserve_memory(options.has_names ? kCallBytesMax
                                                  : rows * plan.model.layout.value_bytes());
@@ -115,7 +116,7 @@ SharedBytes predictions_csv(const Call& call, const wire::GetJobResponse& job) {
   constexpr std::size_t kProbabilityBytes = 16;
   BlobBuffer csv = coordinator.blobs().cache().allocate(
       rows * (model.csv_row_bytes + options.listed_classes(plan.model.layout) * kProbabilityBytes));
-  engine::PredictionWriter writer(
+  pipeline::PredictionWriter writer(
       model.outputs, std::move(options), [&](std::string_view bytes) { csv.append(bytes); });
   write_all_predictions(coordinator, job.status, plan.model.layout, writer);
   return coordinator.blobs().cache().hold(csv.finish());
@@ -154,7 +155,7 @@ http::Response download_job_output(Call& call, const wire::GetJobRequest& reques
   if (!wire::prediction_plan_of(job).source) {
     return attach(".csv", predictions_csv(call, job));
   }
-  const auto file = engine::PredictionFile::decode(
+  const auto file = pipeline::PredictionFile::decode(
       *coordinator.blobs().get(wire::blob_from(job.output, "the job's output")).bytes);
   return attach(file.is_parquet ? ".parquet" : ".csv",
                 joined_chunks(coordinator.blobs(), file.chunks));

@@ -1,8 +1,8 @@
 #include "base/number.h"
 #include "coordinator/api/model_data.h"
 #include "coordinator/api/routes/routes.h"
-#include "engine/evaluate/promotion.h"
 #include "model/exchange/onnx_file.h"
+#include "pipeline/evaluate/promotion.h"
 #include "wire/diagnostic_convert.h"
 #include "wire/prediction_convert.h"
 #include "wire/promotion_convert.h"
@@ -84,7 +84,7 @@ http::Response import_model(Call& call) {
   return json_response(wire::to_json(call.invoke(&Service::importModel, request)));
 }
 
-engine::Promotion compare_for_promotion(const Call& call, const wire::PromotionRequest& request) {
+pipeline::Promotion compare_for_promotion(const Call& call, const wire::PromotionRequest& request) {
   Coordinator& coordinator = call.backend.coordinator;
   std::optional<EvaluationData> data;
   if (!request.validation_id.empty() && !request.force) {
@@ -93,7 +93,7 @@ engine::Promotion compare_for_promotion(const Call& call, const wire::PromotionR
   const auto served = [&](const VersionSummary& version) {
     return call.backend.predictor.served(version.reference());
   };
-  const engine::PromotionSource source = {
+  const pipeline::PromotionSource source = {
       [&](const std::string& name) {
         return wire::version_summary_from(coordinator.models().details(name));
       },
@@ -105,15 +105,15 @@ engine::Promotion compare_for_promotion(const Call& call, const wire::PromotionR
       [&](const VersionSummary& version, const model::Signature& signature) {
         return data.value().read(*served(version), signature);
       }};
-  return engine::check_promotion(
+  return pipeline::check_promotion(
       source, {request.reference, request.alias_name, request.force, request.validation_id});
 }
 
 wire::PromotionResult promote_model(Call& call, const wire::PromotionRequest& request) {
   // A retry gets its first result, even if the versions can no longer be compared.
   const bool is_retry = call.backend.coordinator.submissions().has_taken("", request.call_id);
-  const engine::Promotion promotion =
-      is_retry ? engine::Promotion{request.reference} : compare_for_promotion(call, request);
+  const pipeline::Promotion promotion =
+      is_retry ? pipeline::Promotion{request.reference} : compare_for_promotion(call, request);
   wire::PromoteModelRequest change;
   change.reference = promotion.reference;
   change.alias_name = request.alias_name;

@@ -1,7 +1,7 @@
 // Serves the CA certificate and the OpenAPI document.
 #include "coordinator/api/routes/routes.h"
-#include "rest/openapi.h"
-#include "rest/static_files.h"
+#include "serving/rest/openapi.h"
+#include "serving/rest/static_files.h"
 
 namespace gradmill::coordinator::web {
 namespace {

@@ -1,0 +1,150 @@
+#include "gradmill/dataset.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <iterator>
+#include <set>
+#include <utility>
+
+#include <fmt/core.h>
+
+#include "api/api_access.h"
+#include "base/error.h"
+#include "base/formats/text.h"
+#include "table/read/csv/text_input.h"
+#include "table/read/read_table.h"
+
+namespace gradmill {
+
+struct Dataset::Impl {
+  pipeline::SourceTable source;
+};
+
+namespace {
+
+/// Appends columns of equal length. The columns are either all named or all unnamed.
+void append_columns(Dataset& data, std::span<table::Column> columns) {
+  table::Table& target = pipeline::ApiAccess::contents(data).table;
+  const std::size_t rows = columns.front().cells.size();
+  const bool is_named = !columns.front().name.empty();
+  std::set<std::string_view> names;
+  for (std::size_t n = 0; n < columns.size(); ++n) {
+    columns[n].name =
+        is_named ? table::to_utf8(columns[n].name) : std::to_string(target.columns.size() + n + 1);
+    names.insert(columns[n].name);
+  }
+  for (const table::Column& column : target.columns) {
+    if (names.contains(column.name)) {
+      throw invalid_input("the data already has a column " + formats::in_quotes(column.name));
+    }
+  }
+  if (rows > UINT32_MAX) {
+    throw invalid_input(fmt::format("a table can have at most {} rows", UINT32_MAX));
+  }
+  if (target.columns.empty()) {
+    target.file_ends = {rows};
+  } else if (rows != target.rows()) {
+    throw invalid_input(fmt::format("column {} has {} rows, but the data has {}",
+                                    formats::in_quotes(columns.front().name),
+                                    rows,
+                                    target.rows()));
+  }
+  target.has_header |= is_named;
+  std::move(columns.begin(), columns.end(), std::back_inserter(target.columns));
+}
+
+/// Transposes a row-major matrix in blocks of rows, so that each block is read from the cache.
+template <class T>
+void fill_columns(std::span<const T> values, std::span<table::Column> columns) {
+  constexpr std::size_t kTransposeRows = 1024;
+  const std::size_t rows = values.size() / columns.size();
+  std::vector<table::Cell> cells;
+  for (std::size_t first = 0; first < rows; first += kTransposeRows) {
+    cells.resize(std::min(kTransposeRows, rows - first));
+    for (std::size_t k = 0; k < columns.size(); ++k) {
+      for (std::size_t n = 0; n < cells.size(); ++n) {
+        cells[n] = pipeline::numeric_cell(values[(first + n) * columns.size() + k]);
+      }
+      columns[k].cells.append(cells);
+    }
+  }
+}
+
+}  // namespace
+
+Dataset pipeline::ApiAccess::make_dataset(SourceTable source) {
+  Dataset data;
+  contents(data) = std::move(source);
+  return data;
+}
+
+pipeline::SourceTable& pipeline::ApiAccess::contents(Dataset& data) {
+  if (data.impl_ == nullptr) {
+    data.impl_ = std::make_shared<Dataset::Impl>();
+  } else if (data.impl_.use_count() > 1) {
+    data.impl_ = std::make_shared<Dataset::Impl>(*data.impl_);
+  }
+  return data.impl_->source;
+}
+
+std::size_t pipeline::matrix_rows(const MatrixView& matrix) {
+  const std::size_t size = std::visit([](auto values) { return values.size(); }, matrix.values);
+  if (matrix.columns == 0 || size % matrix.columns != 0) {
+    throw invalid_input(
+        fmt::format("{} values do not form rows of {} columns", size, matrix.columns));
+  }
+  return size / matrix.columns;
+}
+
+Dataset Dataset::read(const std::string& path, const std::string& sheet) {
+  const std::vector<std::string> files = table::list_table_files(path);
+  return pipeline::ApiAccess::make_dataset({table::read_table(files, {.sheet = sheet}), files});
+}
+
+void Dataset::add_column(const std::string& name, std::span<const double> values) {
+  table::Column column;
+  column.name = name;
+  fill_columns(values, {&column, 1});
+  append_columns(*this, {&column, 1});
+}
+
+void Dataset::add_column(const std::string& name, std::span<const std::string_view> values) {
+  table::Column column;
+  column.name = name;
+  std::vector<table::Cell> cells;
+  cells.reserve(values.size());
+  for (const std::string_view value : values) {
+    cells.push_back(column.parse(cells.size(), value));
+  }
+  column.cells = table::Cells(cells);
+  append_columns(*this, {&column, 1});
+}
+
+void Dataset::add_labels(const std::string& name, std::span<const std::string_view> labels) {
+  table::Column column;
+  column.name = name;
+  for (const std::string_view label : labels) {
+    column.cells.push_back(table::Cell::of_text(column.texts.intern(label)));
+  }
+  append_columns(*this, {&column, 1});
+}
+
+void Dataset::add_columns(const MatrixView& matrix) {
+  static_cast<void>(pipeline::matrix_rows(matrix));
+  std::vector<table::Column> columns(matrix.columns);
+  std::visit([&](auto values) { fill_columns(values, columns); }, matrix.values);
+  append_columns(*this, columns);
+}
+
+std::size_t Dataset::rows() const { return impl_ == nullptr ? 0 : impl_->source.table.rows(); }
+
+std::vector<std::string> Dataset::column_names() const {
+  std::vector<std::string> names;
+  if (impl_ != nullptr) {
+    std::ranges::transform(
+        impl_->source.table.columns, std::back_inserter(names), &table::Column::name);
+  }
+  return names;
+}
+
+}  // namespace gradmill

@@ -1,0 +1,74 @@
+#include "gradmill/evaluation.h"
+
+#include <utility>
+
+#include <nlohmann/json.hpp>
+
+#include "api/api_access.h"
+#include "base/error.h"
+#include "pipeline/evaluate/report.h"
+#include "pipeline/read/idx_images.h"
+#include "table/read/read_table.h"
+
+namespace gradmill {
+namespace {
+
+pipeline::PredictionInput items_to_evaluate(const EvaluationInput& given,
+                                            const model::Signature& signature) {
+  require_input(signature.takes_items(), given.name + " takes a table, not images or texts");
+  require_input(given.data.rows() == 0, given.name + " takes images or texts, not a table");
+  pipeline::PredictionInput input;
+  if (given.path.empty()) {
+    input.items = pipeline::borrow_items(given.items);
+  } else if (given.model.input() == ModelInput::kText) {
+    input.items = pipeline::read_texts(given.path, signature, {}, input.warnings);
+  } else if (pipeline::is_idx_image_file(given.path, table::local_files())) {
+    input.items = pipeline::read_idx_images(given.path, table::local_files());
+  } else {
+    input.items = pipeline::list_images({given.path}, input.warnings);
+  }
+  return input;
+}
+
+}  // namespace
+
+pipeline::PredictionInput pipeline::input_to_evaluate(EvaluationInput& given,
+                                                      const model::Signature& signature,
+                                                      const std::vector<std::string>& keep) {
+  if (!given.items.empty() || (signature.backbone && signature.text_columns.empty())) {
+    return items_to_evaluate(given, signature);
+  }
+  table::Table table = given.path.empty()
+                           ? std::move(pipeline::ApiAccess::contents(given.data).table)
+                           : table::read_table(table::list_table_files(given.path),
+                                               pipeline::input_read_options(signature, {}, keep));
+  require_input(table.rows() > 0, "the data has no rows");
+  pipeline::PredictionInput input = pipeline::identified_table_input(
+      signature, std::move(table), given.path.empty() ? "the data" : given.path, keep);
+  if (given.targets.rows() > 0) {
+    pipeline::set_targets(input.table, std::move(given.targets), given.model.target_names());
+    input.items.clear();  // They have the table's former labels.
+  }
+  return input;
+}
+
+std::string evaluate(std::vector<EvaluationInput> inputs,
+                     const EvaluationOptions& options,
+                     const RunOptions& run) {
+  require_input(!inputs.empty(), "there is no model to evaluate");
+  const model::PredictOptions predicting = {pipeline::thread_count(run), run.stop};
+  pipeline::ComparisonBuilder builder(options);
+  for (EvaluationInput& input : inputs) {
+    const model::Model& loaded = pipeline::ApiAccess::loaded(input.model);
+    const auto read = [&](const std::vector<std::string>& keep) {
+      return pipeline::input_to_evaluate(input, loaded.signature(), keep);
+    };
+    builder.add(input.name, loaded, read, predicting);
+  }
+  return pipeline::report_text(pipeline::evaluation_report(
+      std::move(builder).finish(), inputs.front().path, options, predicting));
+}
+
+std::string evaluation_html(std::string_view json) { return pipeline::report_html(json); }
+
+}  // namespace gradmill

@@ -1,0 +1,95 @@
+#include "pipeline/plan/budget.h"
+
+#include <algorithm>
+#include <string>
+
+#include "ml/ensemble/resumable_fit.h"
+#include "ml/hyperparameters.h"
+#include "ml/learners/mlp/search.h"
+
+namespace gradmill::pipeline {
+namespace {
+
+using BudgetClock = std::chrono::steady_clock;
+using BudgetTime = std::chrono::duration<double>;
+
+/// Allows for scheduling a fit, and for transferring, validating and storing its result.
+constexpr BudgetTime kOverheadPerFit{0.05};
+/// The records of all trials stay in memory, so a long budget must not choose a huge search.
+constexpr std::uint32_t kBudgetCandidatesMax = 256;
+
+/// Times a fit with arbitrary labels. The features are real because the kernel skips zeros.
+BudgetTime time_fit(ml::TrainingConfig rule, ml::Shard shard) {
+  shard.target_count = ml::regression_target_count(rule.objective, rule.topology);
+  shard.classes = rule.topology.outputs() - shard.target_count;
+  for (std::uint32_t row = 0; row < shard.rows; ++row) {
+    shard.targets.insert(shard.targets.end(), shard.target_count, row % 3 / 2.0);
+    if (shard.classes > 0) {
+      shard.labels.push_back(static_cast<std::uint16_t>(row % shard.classes));
+    }
+  }
+  rule.output = {};
+  rule.standardization = {};
+  const ml::Samples samples = ml::prepare_samples(shard, rule);
+  const std::string request = ml::encode_fit_request({{.refit_epoch = rule.epochs}});
+  // Take the fastest run: each lasts only milliseconds, so one preemption can double its time.
+  BudgetTime least = BudgetTime::max();
+  for (int run = 0; run < 3; ++run) {
+    const auto before = BudgetClock::now();
+    static_cast<void>(ml::run_fit(rule, samples, request, {}, {}));
+    least = std::min<BudgetTime>(least, BudgetClock::now() - before);
+  }
+  return least;
+}
+
+/// Measures the time per unit of ml::fit_work() on short fits of the listed candidates.
+BudgetTime measure_time_per_work(std::span<const ml::TrainingConfig> networks,
+                                 const ml::Shard& sample) {
+  BudgetTime time{0};
+  double work = 0;
+  for (ml::TrainingConfig rule : networks) {
+    rule.epochs = 16;
+    time += time_fit(rule, sample);
+    work += ml::fit_work(rule, sample.rows);
+  }
+  return time / work;
+}
+
+}  // namespace
+
+double work_per_slot(const ml::Portfolio& portfolio, std::size_t rows, Parallelism parallelism) {
+  double longest = 0;
+  for (std::uint32_t n = 0; n < portfolio.search; ++n) {
+    const ml::LearnerPtr trial = portfolio.candidate(2 * portfolio.listed() + n);
+    longest = std::max(longest, trial == nullptr ? 0 : trial->cost(rows).work);
+  }
+  ml::Portfolio without_search = portfolio;
+  without_search.search = 0;
+  const double critical_path =
+      2 * (longest + ml::job_work_max(without_search, rows) / portfolio.members());
+  const double total = ml::job_work_max(portfolio, rows);
+  const double slots = std::max(1.0, static_cast<double>(parallelism.slots));
+  const double slots_per_fit = std::min(slots, static_cast<double>(parallelism.shards));
+  return std::min(total, total / slots + critical_path / slots_per_fit);
+}
+
+std::uint32_t candidates_within_budget(std::chrono::duration<double> budget,
+                                       ml::Portfolio portfolio,
+                                       std::span<const ml::TrainingConfig> networks,
+                                       std::size_t rows,
+                                       const ml::Shard& sample,
+                                       Parallelism parallelism) {
+  const auto start = BudgetClock::now();
+  const BudgetTime time_per_work = measure_time_per_work(networks, sample);
+  budget -= BudgetClock::now() - start;
+  std::uint32_t affordable = 0;
+  for (std::uint32_t too_many = kBudgetCandidatesMax + 1; too_many - affordable > 1;) {
+    portfolio.search = (affordable + too_many) / 2;
+    const BudgetTime time = time_per_work * work_per_slot(portfolio, rows, parallelism) +
+                            kOverheadPerFit * ml::fit_count_max(portfolio);
+    (time <= budget ? affordable : too_many) = portfolio.search;
+  }
+  return ml::find_hyperparameter("search")->range.contains(affordable) ? affordable : 0;
+}
+
+}  // namespace gradmill::pipeline

@@ -1,0 +1,351 @@
+#include "pipeline/plan/candidates.h"
+
+#include <algorithm>
+#include <cmath>
+#include <vector>
+
+#include "ml/learners/mlp/search.h"
+#include "pipeline/plan/metric_choice.h"
+
+namespace gradmill::pipeline {
+namespace {
+
+using ml::InputEncoding;
+
+constexpr std::size_t kRowsOfSmallTable = 4000;
+constexpr double kEpochsOfTinyTable = 100;
+/// Target statistics take one input per output, so they suit only a few classes or targets.
+constexpr std::uint32_t kOutputsWithStatisticsMax = 8;
+
+/// Returns enough epochs for 1200 steps of the default batch size, but 12 to 240.
+double standard_epochs(std::size_t rows) {
+  const double rows_of_steps = 1200.0 * (rows < kRowsOfSmallTable ? 64 : 128);
+  return std::clamp(rows_of_steps / static_cast<double>(rows), 12.0, 240.0);
+}
+
+/// Returns enough epochs for a hard problem: at least 48, falling to 10 for very large tables.
+double generous_epochs(std::size_t rows) {
+  const auto count = static_cast<double>(rows);
+  const double rows_of_steps = rows < kRowsOfSmallTable ? 1200 * 64 : 2400 * 128;
+  return std::clamp(rows_of_steps / count, std::clamp(1.5e6 / count, 10.0, 48.0), 240.0);
+}
+
+/// Returns the factor on the epochs of a large table, whose work grows like the square root of its
+/// rows.
+double epoch_factor(std::size_t rows) {
+  return std::clamp(std::sqrt(kRowsOfLargeTable / static_cast<double>(rows)), 1.0 / 6, 1.0);
+}
+
+/// Builds one candidate. Its arguments must outlive it.
+class CandidateBuilder {
+ public:
+  CandidateBuilder(const DataShape& data, const TrainingOptions& options)
+      : data_(data), options_(options), rule_(options.rule), epochs_(standard_epochs(data.rows)) {}
+
+  ml::TrainingConfig make(CandidateKind kind) {
+    set_common_hyperparameters();
+    if (!data_.inputs.empty()) {
+      set_table_hyperparameters();
+    }
+    switch (kind) {
+      case CandidateKind::kBinned:
+        make_binned();
+        break;
+      case CandidateKind::kSelective:
+        make_selective();
+        break;
+      case CandidateKind::kSmooth:
+        make_smooth();
+        break;
+      case CandidateKind::kWide:
+        make_wide();
+        weigh_by_relevance();
+        break;
+      case CandidateKind::kSparse:
+        make_selective();
+        enlarge({128, 128}, 4);
+        break;
+      case CandidateKind::kDeep:
+        make_deep();
+        break;
+      case CandidateKind::kShallow:
+        make_shallow();
+        break;
+      case CandidateKind::kFast:
+        make_fast();
+        break;
+    }
+    rule_.output = output_for_metric(data_, options_.metric).value_or(rule_.output);
+    relax_clipping();
+    if (is_large(data_)) {
+      adapt_to_many_rows(kind);
+    }
+    if (rule_.inputs.statistics == 0) {
+      recode_fields(rule_.inputs, InputEncoding::kCode, InputEncoding::kIgnored);
+    }
+    rule_.epochs = static_cast<std::uint32_t>(std::lround(epochs_));
+    apply_overrides(options_, rule_);
+    rule_.members = static_cast<std::uint32_t>(
+        std::min<std::size_t>({rule_.members, data_.rows, data_.folds_max}));
+    set_topology();
+    return rule_;
+  }
+
+ private:
+  [[nodiscard]] bool has_classes() const { return ml::has_classes(data_.objective); }
+  [[nodiscard]] bool has_many_classes() const {
+    return has_classes() && data_.outputs > kOutputsWithStatisticsMax;
+  }
+  [[nodiscard]] bool has_fields(InputEncoding encoding) const {
+    return count_fields(rule_.inputs, encoding) > 0;
+  }
+
+  /// More folds also mean more rows per member, but further candidates gain more.
+  [[nodiscard]] std::uint32_t fold_count() const {
+    if (options_.effort == Effort::kAccurate) {
+      return data_.inputs.empty() || has_only_text(data_) ? 16 : 10;
+    }
+    return options_.effort == Effort::kFast ? 4 : 8;
+  }
+
+  void set_common_hyperparameters() {
+    rule_.objective = data_.objective;
+    rule_.batch_size =
+        options_.given.contains("batch-size")
+            ? static_cast<std::uint32_t>(std::min<std::size_t>(rule_.batch_size, data_.rows))
+        : data_.rows < kRowsOfSmallTable ? 64
+
+                                         : 128;
+    rule_.learning_rate = 0.006 * std::sqrt(rule_.batch_size / 128.0);
+    rule_.label_smoothing = 0;  // Smoothing would inflate the probabilities of rare classes.
+    rule_.dropout = 0.15;
+    rule_.dropout_fade = 0.5;
+    rule_.learning_rate_fan_in = 100;
+    rule_.smooth_start = has_classes() ? 0.7 : 0;
+    rule_.members = fold_count();
+    rule_.output.link = data_.targets.is_multi_label ? ml::Link::kLogit : ml::Link::kIdentity;
+  }
+
+  /// Sets what applies to compact rows, but not to heads.
+  void set_table_hyperparameters() {
+    rule_.inputs = data_.inputs;
+    rule_.schedule = options_.given.contains("schedule") ? rule_.schedule : ml::Schedule::kOneCycle;
+    rule_.weight_decay = 0.01;
+    rule_.output_init_scale = has_classes() ? 0 : 0.1;
+    rule_.embedding_rate = rule_.inputs.embedding_rows() > 0 ? kEmbeddingRate : 0;
+    rule_.category_dropout = has_fields(InputEncoding::kEmbedding) ? 0.05 : 0;
+    rule_.text_dropout = has_fields(InputEncoding::kBag) ? 0.5 : 0;
+    if (data_.targets.is_non_negative) {
+      rule_.output.lowest = 0;
+    }
+    if (data_.targets.is_skewed) {
+      // The gamma deviance would spend the network on telling tiny values from zero.
+      rule_.output.link = data_.targets.spans_magnitudes && !data_.targets.has_mass_at_floor
+                              ? ml::Link::kGamma
+                              : ml::Link::kLog;
+      rule_.output.highest = 2 * data_.targets.largest;  // Bounds exponential extrapolation.
+    }
+  }
+
+  void make_binned() {
+    if (data_.rows < kRowsToGrow) {
+      make_wide();
+      epochs_ =
+          std::min(epochs_, standard_epochs(data_.rows) * (data_.rows < kRowsOfSmallTable ? 1 : 2));
+    } else if (has_many_classes() && options_.effort == Effort::kAccurate && !is_large(data_)) {
+      make_wide_for_many_classes();
+    } else if (!has_classes()) {
+      rule_.dropout = 0.05;
+    }
+  }
+
+  void make_wide() {
+    if (data_.rows >= kRowsOfTinyTable) {
+      hidden_ = {256, 256};
+    }
+    epochs_ = data_.rows < kRowsOfTinyTable ? kEpochsOfTinyTable : generous_epochs(data_.rows);
+  }
+
+  void enlarge(std::vector<std::uint32_t> hidden, double longer) {
+    hidden_ = std::move(hidden);
+    epochs_ *= longer;
+    rule_.dropout = 0.15;
+    rule_.input_l1 = 0.05;
+  }
+
+  /// Many classes need width, and gain from label smoothing. The temperature restores calibration.
+  void make_wide_for_many_classes() {
+    make_wide();
+    epochs_ *= 1.5;
+    rule_.dropout = 0.15;
+    rule_.label_smoothing = 0.1;
+  }
+
+  void make_deep() {
+    make_smooth();
+    if (has_many_classes()) {
+      make_wide_for_many_classes();
+    } else {
+      enlarge({128, 128, 128}, 2);
+    }
+  }
+
+  /// Clipping protects against outliers, but distorts a target that follows a long-tailed column.
+  /// Many rows have enough examples in that tail.
+  void relax_clipping() {
+    if (!has_classes() && !ml::is_exponential(rule_.output.link) && !rule_.inputs.empty()) {
+      rule_.inputs.clip =
+          std::clamp(static_cast<float>(data_.rows) / 5000, rule_.inputs.clip, 30.0F);
+    }
+  }
+
+  void make_shallow() {
+    hidden_ = {128};
+    rule_.dropout = 0.3;
+    epochs_ *= options_.effort == Effort::kFast ? 0.6 : 1;
+  }
+
+  void make_smooth() {
+    hidden_ = {128, 64};
+    epochs_ = data_.rows < kRowsOfTinyTable ? kEpochsOfTinyTable : 2 * epochs_;
+    rule_.dropout = 0.05;
+    rule_.input_scale_rate = 0.06;
+    rule_.output_init_scale = 0.1;
+    rule_.inputs.clip = 6;
+    for (ml::InputField& field : rule_.inputs.fields) {
+      field.edges.clear();
+    }
+    recode_days(InputEncoding::kIgnored);
+    if (rule_.output.link == ml::Link::kLog) {  // Lets validation choose between the links.
+      rule_.output.link = ml::Link::kIdentity;
+    }
+  }
+
+  void make_selective() {
+    if (data_.targets.spans_magnitudes && ml::is_exponential(rule_.output.link)) {
+      // Lets validation choose between the losses.
+      rule_.output.link = rule_.output.link == ml::Link::kLog ? ml::Link::kGamma : ml::Link::kLog;
+    }
+    if (has_classes() && data_.outputs <= kOutputsWithStatisticsMax) {
+      recode_days(InputEncoding::kCode);
+      recode_fields(rule_.inputs, InputEncoding::kEmbedding, InputEncoding::kStatistics);
+    }
+    select_inputs();
+    if (has_classes()) {
+      hidden_ = {128, 64};
+      rule_.dropout = 0.15;
+    }
+  }
+
+  void make_fast() {
+    if (data_.outputs <= kOutputsWithStatisticsMax && !data_.inputs.empty()) {
+      select_inputs();
+      return;
+    }
+    // Problems with many classes keep more epochs, because each class needs enough updates.
+    epochs_ = generous_epochs(data_.rows) * std::clamp(data_.outputs / 25.0, 0.32, 1.0);
+    rule_.learning_rate = 0.006;
+  }
+
+  void select_inputs() {
+    hidden_ = {64, 64};
+    epochs_ *= 0.6;
+    rule_.dropout = 0.05;
+    rule_.output_init_scale = 0.1;
+    if (rule_.optimizer == ml::Optimizer::kAdam) {
+      rule_.input_scale_rate = 0.06;
+      rule_.input_l1 = 0.1;
+    }
+    weigh_by_relevance();
+    use_statistics();
+  }
+
+  /// Many rows need fewer epochs and less regularisation, and support a model of every code.
+  void adapt_to_many_rows(CandidateKind kind) {
+    const double factor = epoch_factor(data_.rows);
+    // Averaged steps make less progress, so a fit in rounds gets the work of two whole fits.
+    epochs_ = std::max(1.0, epochs_ * factor * (training_shard_count(data_, options_) > 1 ? 2 : 1));
+    rule_.dropout *= factor;
+    rule_.input_l1 *= factor * factor;
+    if (kind == CandidateKind::kSmooth && has_fields(InputEncoding::kCode)) {
+      recode_fields(rule_.inputs, InputEncoding::kCode, InputEncoding::kEmbedding);
+      rule_.embedding_rate = kEmbeddingRate;
+    }
+    use_statistics();
+  }
+
+  void use_statistics() {
+    if (has_fields(InputEncoding::kCode) || has_fields(InputEncoding::kStatistics)) {
+      rule_.inputs.statistics = statistics_per_field(data_);
+    }
+  }
+
+  void weigh_by_relevance() {
+    if (has_many_columns(data_) && !rule_.inputs.empty() &&
+        rule_.optimizer == ml::Optimizer::kAdam) {
+      rule_.relevance_power = 1;
+    }
+  }
+
+  void recode_days(InputEncoding encoding) {
+    for (const std::size_t field : data_.day_fields) {
+      rule_.inputs.fields[field].encoding = encoding;
+    }
+  }
+
+  void set_topology() {
+    // Embeddings are as wide as the first layer, so a large vocabulary needs a narrower layer.
+    constexpr std::uint64_t kEmbeddingValuesMax = 20'000'000;  // Of all members together.
+    const std::uint64_t vectors = std::uint64_t{rule_.inputs.embedding_rows()} * rule_.members;
+    while (hidden_.front() > 16 && vectors * hidden_.front() > kEmbeddingValuesMax) {
+      hidden_.front() /= 2;
+    }
+    std::vector<std::uint32_t>& units = rule_.topology.units;
+    units = options_.given.contains("hidden") ? options_.hidden : hidden_;
+    units.insert(units.begin(),
+                 rule_.inputs.empty() ? data_.features : rule_.inputs.dense_inputs());
+    units.push_back(data_.outputs);
+  }
+
+  const DataShape& data_;
+  const TrainingOptions& options_;
+  ml::TrainingConfig rule_;
+  double epochs_;
+  std::vector<std::uint32_t> hidden_ = {128, 128};
+};
+
+}  // namespace
+
+ml::TrainingConfig make_candidate(CandidateKind kind,
+                                  const DataShape& data,
+                                  const TrainingOptions& options) {
+  return CandidateBuilder(data, options).make(kind);
+}
+
+std::size_t count_fields(const ml::InputLayout& layout, InputEncoding encoding) {
+  return static_cast<std::size_t>(
+      std::ranges::count(layout.fields, encoding, &ml::InputField::encoding));
+}
+
+void recode_fields(ml::InputLayout& layout, InputEncoding from, InputEncoding to) {
+  for (ml::InputField& field : layout.fields) {
+    field.encoding = field.encoding == from ? to : field.encoding;
+  }
+}
+
+bool has_many_columns(const DataShape& data) {
+  return data.columns > 16 && 16 * data.columns > data.rows;
+}
+
+std::uint32_t statistics_per_field(const DataShape& data) {
+  if (data.outputs > kOutputsWithStatisticsMax) {
+    return 0;
+  }
+  return (ml::has_classes(data.objective) && data.outputs == 2 ? 1 : data.outputs) + 1;
+}
+
+bool has_only_text(const DataShape& data) {
+  return data.columns > 0 && count_fields(data.inputs, InputEncoding::kBag) == data.columns;
+}
+
+}  // namespace gradmill::pipeline

@@ -1,0 +1,48 @@
+// The kinds of network that the default recipe chooses from. bench/NOTES.md has the experiments
+// behind their hyperparameters.
+#pragma once
+
+#include "pipeline/plan/recipe.h"
+
+namespace gradmill::pipeline {
+
+/// With fewer rows, validation is too noisy to choose among similar candidates.
+inline constexpr std::size_t kRowsOfTinyTable = 500;
+/// With this many rows, candidates start small and grow if validation supports it.
+inline constexpr std::size_t kRowsToGrow = 5000;
+/// With more rows, fits get fewer epochs and larger batches, and grow gradually.
+inline constexpr std::size_t kRowsOfLargeTable = 100'000;
+inline constexpr double kEmbeddingRate = 0.1;
+
+[[nodiscard]] inline bool is_large(const DataShape& data) { return data.rows > kRowsOfLargeTable; }
+
+enum class CandidateKind {
+  kBinned,     ///< Numbers in bins and embedded categories. The best single choice on most tables.
+  kSelective,  ///< A small network that shrinks useless inputs, and uses target statistics.
+  kSmooth,     ///< No bins and longer training, for smooth functions.
+  kWide,       ///< Like kBinned, but large enough for hard problems without a chance to grow.
+  kSparse,     ///< Like kSelective, but larger and trained for longer.
+  kDeep,       ///< Like kSmooth, but larger and more regularised.
+  kShallow,    ///< One hidden layer, for text.
+  kFast,       ///< The network of the fast preset.
+};
+
+/// Returns the training rule of a candidate, with the user's overrides applied.
+[[nodiscard]] ml::TrainingConfig make_candidate(CandidateKind kind,
+                                                const DataShape& data,
+                                                const TrainingOptions& options);
+
+/// Returns the number of fields in `layout` that have this encoding.
+[[nodiscard]] std::size_t count_fields(const ml::InputLayout& layout, ml::InputEncoding encoding);
+/// Changes the encoding of all fields that have the encoding `from`.
+void recode_fields(ml::InputLayout& layout, ml::InputEncoding from, ml::InputEncoding to);
+
+/// Returns whether a table has so many columns for its rows that noise would drown the signal.
+[[nodiscard]] bool has_many_columns(const DataShape& data);
+
+/// Returns ml::InputLayout::statistics, or 0 if there are too many outputs for target statistics.
+[[nodiscard]] std::uint32_t statistics_per_field(const DataShape& data);
+
+[[nodiscard]] bool has_only_text(const DataShape& data);
+
+}  // namespace gradmill::pipeline

@@ -1,0 +1,135 @@
+#include "pipeline/plan/learners.h"
+
+#include <algorithm>
+#include <optional>
+
+#include <fmt/core.h>
+
+#include "base/error.h"
+#include "ml/hyperparameters.h"
+#include "ml/learners/mlp/mlp_learner.h"
+#include "ml/learners/trees/tree_learner.h"
+#include "pipeline/plan/candidates.h"
+#include "pipeline/plan/tree_candidates.h"
+
+namespace gradmill::pipeline {
+namespace {
+
+/// Returns one of the user's options that describes a network.
+std::optional<std::string> network_option(const TrainingOptions& options) {
+  for (const std::string& name : options.given) {
+    if (name != "search" && name != "members") {
+      return ml::api_name(name);
+    }
+  }
+  for (const char* const name : {"optimizer", "precision"}) {
+    if (options.values.contains(name)) {
+      return name;
+    }
+  }
+  return std::nullopt;
+}
+
+/// Completes "trees cannot", or returns an empty message if they can train this job.
+Diagnostic obstacle_to_trees(const DataShape& data, const TrainingOptions& options) {
+  const Remedy use_networks = {"learners", "mlp", "use {}"};
+  if (!options.uses_default_recipe() || options.strategy == Strategy::kRounds) {
+    return {.message = "train in rounds", .remedy = use_networks};
+  }
+  if (data.inputs.empty() || has_only_text(data)) {
+    return {.message = "train on images or free text", .remedy = use_networks};
+  }
+  if (training_shard_count(data, options) > 1) {
+    return {.message = "train in rounds, as a table of this size does",
+            .remedy = {"strategy", "ensemble", "add {}"}};
+  }
+  return {};
+}
+
+bool has_default_learners(const DataShape& data, const TrainingOptions& options) {
+  return options.learners.empty() && options.effort != Effort::kFast && !network_option(options) &&
+         !options.given.contains("members") && obstacle_to_trees(data, options).message.empty();
+}
+
+bool uses_trees(const DataShape& data, const TrainingOptions& options) {
+  return options.learners.contains("trees") ||
+         (has_default_learners(data, options) && are_trees_affordable(data));
+}
+
+bool uses_networks(const TrainingOptions& options) {
+  return options.learners.empty() || options.learners.contains("mlp");
+}
+
+}  // namespace
+
+void check_learners(const DataShape& data, const TrainingOptions& options) {
+  if (const Diagnostic obstacle = obstacle_to_trees(data, options);
+      options.learners.contains("trees") && !obstacle.message.empty()) {
+    throw invalid_option("learners", "trees cannot " + obstacle.message, obstacle.remedy);
+  }
+  if (const std::optional<std::string> name = network_option(options);
+      name && !uses_networks(options)) {
+    throw invalid_option(
+        *name, "applies only to networks", {"learners", "mlp,trees", "omit it, or use {}"});
+  }
+}
+
+std::vector<ml::LearnerPtr> choose_learners(const DataShape& data,
+                                            const TrainingOptions& options,
+                                            std::span<const ml::TrainingConfig> networks) {
+  std::vector<ml::LearnerPtr> learners;
+  if (uses_networks(options)) {
+    learners = ml::mlp_portfolio(networks).candidates;
+  }
+  if (uses_trees(data, options)) {
+    for (ml::TreeConfig& config : tree_candidates(data, options, networks.front())) {
+      learners.push_back(std::make_shared<const ml::TreeLearner>(std::move(config)));
+    }
+  }
+  return learners;
+}
+
+Diagnostics limit_parameters(std::vector<ml::LearnerPtr>& candidates, std::uint32_t members) {
+  const std::size_t count = candidates.size();
+  std::uint64_t parameters = 0;
+  for (std::size_t n = 0; n < count; ++n) {
+    parameters += candidates[n]->cost(1).parameters * members;
+    if (n > 0 && parameters > ml::kParametersMax) {
+      candidates.resize(n);
+      return {
+          {.code = "candidates_skipped",
+           .message = fmt::format(
+               "trying only {} of {} candidates, because a model can have at most {} parameters",
+               n,
+               count,
+               ml::kParametersMax)}};
+    }
+  }
+  return {};
+}
+
+Diagnostics learner_notes(const DataShape& data, const TrainingOptions& options) {
+  if (has_default_learners(data, options) && !are_trees_affordable(data)) {
+    return {
+        {.code = "trees_skipped",
+         .message =
+             "boosted trees are not tried, because they are slow with so many columns or classes",
+         .remedy = {"learners", "mlp,trees", "use {} to include them"}}};
+  }
+  if (!uses_networks(options) && count_fields(data.inputs, ml::InputEncoding::kBag) > 0) {
+    return {{.code = "text_unused",
+             .message = "trees do not read the columns with free text",
+             .remedy = {"learners", "mlp,trees", "use {} to learn from them"}}};
+  }
+  return {};
+}
+
+void set_standardization(ml::Portfolio& portfolio, const ml::Standardization& moments) {
+  for (ml::LearnerPtr& candidate : portfolio.candidates) {
+    if (ml::LearnerPtr updated = candidate->with_moments(moments)) {
+      candidate = std::move(updated);
+    }
+  }
+}
+
+}  // namespace gradmill::pipeline

@@ -1,0 +1,34 @@
+// Decides which learners an ensemble compares.
+#pragma once
+
+#include <span>
+#include <vector>
+
+#include "pipeline/plan/recipe.h"
+
+namespace gradmill::pipeline {
+
+/// Throws Error(kInvalidInput) if the learners that the user named cannot train this job, or would
+/// ignore one of its options.
+void check_learners(const DataShape& data, const TrainingOptions& options);
+
+/// Returns the candidates of an ensemble. Trees share the problem, folds and link of the first of
+/// its `networks`.
+[[nodiscard]] std::vector<ml::LearnerPtr> choose_learners(
+    const DataShape& data,
+    const TrainingOptions& options,
+    std::span<const ml::TrainingConfig> networks);
+
+/// Drops the last candidates if a model with `members` members of each would exceed the parameter
+/// limit, as it can with very large vocabularies. Returns a note if it drops any.
+[[nodiscard]] Diagnostics limit_parameters(std::vector<ml::LearnerPtr>& candidates,
+                                           std::uint32_t members);
+
+/// Reports what choose_learners() leaves out.
+[[nodiscard]] Diagnostics learner_notes(const DataShape& data, const TrainingOptions& options);
+
+/// Replaces the standardization of the candidates.
+/// Candidates with an absolute loss keep their robust estimates.
+void set_standardization(ml::Portfolio& portfolio, const ml::Standardization& moments);
+
+}  // namespace gradmill::pipeline

@@ -1,0 +1,116 @@
+#include "pipeline/plan/metric_choice.h"
+
+#include <fmt/core.h>
+
+#include "base/error.h"
+#include "base/formats/text.h"
+#include "ml/metrics/metric.h"
+#include "model/signature.h"
+
+namespace gradmill::pipeline {
+namespace {
+
+/// Returns the index of the class `named`, or else of the rarer class. A tie selects the second.
+std::uint32_t positive_class_index(const table::Schema& schema,
+                                   const std::vector<std::string>& labels,
+                                   const std::string& named) {
+  if (!named.empty()) {
+    return static_cast<std::uint32_t>(model::find_class_index(labels, named, "positive_class"));
+  }
+  const auto rows = [&](const std::string& label) {
+    const auto found = std::ranges::find(schema.classes, label, &table::ValueFrequency::value);
+    return found == schema.classes.end() ? 0 : found->rows;
+  };
+  return rows(labels[0]) < rows(labels[1]) ? 0 : 1;
+}
+
+Diagnostic wide_range_note(const TargetProfile& targets) {
+  Diagnostic note = {
+      .code = "wide_target_range",
+      .message = "the target spans orders of magnitude, so the largest values dominate the RMSE",
+      .remedy = {"metric", "rmsle", "use {} if relative errors matter"}};
+  if (!targets.is_non_negative) {
+    note.message += ", and its few negative values prevent a log link";
+    note.remedy.advice = "if relative errors matter, remove those rows and use {}";
+  }
+  return note;
+}
+
+}  // namespace
+
+std::optional<ml::OutputTransform> output_for_metric(const DataShape& data,
+                                                     const std::string& metric) {
+  const TargetProfile& targets = data.targets;
+  if (ml::has_classes(data.objective) ||
+      (metric != "mae" && metric != "rmsle" && metric != "mape")) {
+    return std::nullopt;
+  }
+  const auto undefined_for = [&](const char* what) {
+    return invalid_option("metric", metric + " is undefined for " + what, {"metric", "mae"});
+  };
+  if (targets.is_multi_label) {
+    if (metric != "mae") {
+      throw undefined_for("multi-label classification");
+    }
+    return std::nullopt;
+  }
+  if (metric == "rmsle" && !targets.is_non_negative) {
+    throw undefined_for("negative targets");
+  }
+  if (metric == "mape" && targets.has_zero) {
+    throw undefined_for("targets of zero");
+  }
+  const auto exponential = [&](ml::Link link) {
+    return ml::OutputTransform{link, 0, 2 * targets.largest};
+  };
+  if (metric == "rmsle") {
+    return exponential(ml::Link::kLog1p);
+  }
+  // Within a narrow range, relative errors are nearly proportional to absolute errors.
+  if (metric == "mape" && targets.is_non_negative && targets.largest > 2 * targets.smallest) {
+    return exponential(ml::Link::kRelative);
+  }
+  if (targets.is_skewed && !targets.has_zero) {
+    return exponential(ml::Link::kLogMedian);
+  }
+  return targets.is_non_negative ? ml::OutputTransform{ml::Link::kMedian, 0}
+                                 : ml::OutputTransform{ml::Link::kMedian};
+}
+
+void choose_metric(TrainingJob& job,
+                   const TrainingOptions& options,
+                   const std::vector<std::string>& labels,
+                   const TargetProfile& targets) {
+  const ml::Objective objective =
+      labels.empty() ? ml::Objective::kSquaredError : ml::Objective::kCrossEntropy;
+  const bool is_named = !options.metric.empty();
+  const Metric& metric = metric_by_name(
+      is_named || options.class_weights.empty() ? options.metric : "balanced_accuracy", objective);
+  TrainingPlan& plan = job.specification.training();
+  plan.metric = metric.name == metric_by_name("", objective).name ? "" : metric.name;
+  plan.tunes_decision = is_named && metric.tunes_decision;
+  if (labels.size() == 2) {
+    plan.positive_class = positive_class_index(job.schema, labels, options.positive_class);
+    job.schema.notes.push_back(
+        {.code = "positive_class",
+         .message = "the positive class is " + formats::in_quotes(labels[plan.positive_class])});
+  } else if (!options.positive_class.empty()) {
+    throw invalid_option(
+        "positive_class",
+        fmt::format("a positive class requires two classes, but there are {}", labels.size()));
+  }
+  if (EnsemblePlan* const ensemble = job.specification.ensemble()) {
+    ensemble->portfolio.goal = {options.metric, plan.positive_class, targets.spans_magnitudes};
+  }
+  if (targets.spans_magnitudes) {
+    job.schema.notes.push_back(wide_range_note(targets));
+  }
+  if (options.metric == "mape" && !targets.is_non_negative) {
+    job.schema.warnings.push_back(
+        {.code = "loss_differs_from_metric",
+         .message = "the loss for mape needs positive targets, so training minimises the absolute "
+                    "error; remove the negative targets, or change their sign"});
+  }
+}
+
+}  // namespace gradmill::pipeline

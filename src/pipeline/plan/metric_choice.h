@@ -1,0 +1,25 @@
+// What the user's metric and the targets mean for a job: its loss, selection and decision.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "pipeline/plan/recipe.h"
+#include "pipeline/plan/training_job.h"
+
+namespace gradmill::pipeline {
+
+/// Returns the output transform whose loss matches `metric`, or nullopt if the mean is to be
+/// estimated. Throws Error(kInvalidInput) if the metric is undefined for the targets.
+[[nodiscard]] std::optional<ml::OutputTransform> output_for_metric(const DataShape& data,
+                                                                   const std::string& metric);
+
+/// Sets the metric and the positive class of a planned job, and adds notes about them to its
+/// schema. Throws Error(kInvalidInput) if the options do not suit the task.
+void choose_metric(TrainingJob& job,
+                   const TrainingOptions& options,
+                   const std::vector<std::string>& labels,
+                   const TargetProfile& targets);
+
+}  // namespace gradmill::pipeline

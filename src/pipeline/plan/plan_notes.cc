@@ -1,0 +1,115 @@
+#include "pipeline/plan/plan_notes.h"
+
+#include <algorithm>
+#include <map>
+#include <string_view>
+
+#include <fmt/core.h>
+
+#include "base/formats/text.h"
+#include "pipeline/plan/learners.h"
+#include "pipeline/plan/metric_choice.h"
+#include "protocol/model_metadata.h"
+
+namespace gradmill::pipeline {
+namespace {
+
+std::string_view candidate_families(const ml::Portfolio& portfolio) {
+  const auto networks = std::ranges::count_if(
+      portfolio.candidates, [](const ml::LearnerPtr& learner) { return learner->name() == "mlp"; });
+  return networks == 0                                  ? "boosted trees"
+         : networks == std::ssize(portfolio.candidates) ? "networks"
+                                                        : "networks and boosted trees";
+}
+
+std::string ensemble_note(const ml::Portfolio& portfolio) {
+  if (portfolio.search > 0) {
+    return fmt::format("searching among {} candidates for a weighted ensemble: up to {} fits",
+                       portfolio.search,
+                       ml::fit_count_max(portfolio));
+  }
+  const bool is_network = portfolio.candidate(0)->name() == "mlp";
+  if (portfolio.listed() == 1 && is_network && portfolio.may_grow) {
+    return fmt::format("growing a network while validation supports it: up to {} fits",
+                       ml::fit_count_max(portfolio));
+  }
+  if (portfolio.listed() > 1) {
+    return fmt::format("comparing {} kinds of model ({}), then training {} of each useful kind",
+                       portfolio.listed(),
+                       candidate_families(portfolio),
+                       portfolio.members());
+  }
+  const std::string topology = portfolio.candidate(0)->member("", 1)->description().topology;
+  return fmt::format("training {} {}{} {}, {}",
+                     portfolio.members(),
+                     is_network ? "network" : "model",
+                     portfolio.members() == 1 ? "" : "s",
+                     is_network ? "of " + topology : "(" + topology + ")",
+                     portfolio.is_temporal ? "after a backtest on the latest rows"
+                                           : "one per cross-validation fold");
+}
+
+}  // namespace
+
+Diagnostics merged_category_notes(const table::Encoder& encoder, const table::Schema& schema) {
+  std::map<std::string_view, std::uint64_t> categories;
+  for (const table::ColumnSummary& column : schema.columns) {
+    categories[column.name] = column.values;
+  }
+  Diagnostics notes;
+  for (const table::EncodedColumn& column : encoder.columns()) {
+    const auto* const input = std::get_if<table::CategoricalInput>(&column.input);
+    const std::uint64_t all = categories[column.name];
+    if (input != nullptr && input->has_others &&
+        all > std::max<std::uint64_t>(table::kOneHotCategoriesMax, input->values.size())) {
+      notes.push_back(
+          {.code = "categories_merged",
+           .column = column.name,
+           .message = fmt::format("column {}: the rarest {} of {} categories are merged into one",
+                                  formats::in_quotes(column.name),
+                                  all - input->values.size(),
+                                  all)});
+    }
+  }
+  return notes;
+}
+
+void add_plan_notes(TablePlan& plan) {
+  if (!plan.data.files.ignored.empty()) {
+    plan.note(ignored_files_note(plan.data.files.ignored));
+  }
+  for (Diagnostic& diagnostic : merged_category_notes(plan.signature.encoder, plan.job.schema)) {
+    plan.note(std::move(diagnostic));
+  }
+  std::ranges::move(learner_notes(plan.shape, plan.options),
+                    std::back_inserter(plan.job.schema.notes));
+  if (!plan.held_out.empty() && plan.job.schema.time) {
+    plan.warn({.code = "latest_rows_held_out",
+               .column = plan.job.schema.columns[*plan.job.schema.time].name,
+               .message = fmt::format("training in rounds only validates on the latest {} rows, so "
+                                      "the model misses any recent change",
+                                      plan.held_out.size()),
+               .remedy = {"strategy", "ensemble", "use {} to train on them too"}});
+  } else if (!plan.held_out.empty() && plan.repeats != RepeatedRows::kSpanFolds) {
+    plan.note(
+        {.code = "rows_held_out",
+         .message = std::to_string(plan.held_out.size()) + " rows are held out for validation",
+         .remedy = {.option = "validation", .advice = "use {} to supply your own"}});
+  }
+}
+
+Diagnostic recipe_note(const JobSpecification& job) {
+  if (job.ensemble() == nullptr) {
+    return {.code = "single_network",
+            .message =
+                "the options for rounds select a single network; omit them to compare candidates, "
+                "as the default recipe does"};
+  }
+  const std::size_t shards = job.shards.size();
+  return {.code = "recipe",
+          .message =
+              ensemble_note(job.ensemble()->portfolio) +
+              (shards > 1 ? fmt::format("; each fit runs in rounds over {} shards", shards) : "")};
+}
+
+}  // namespace gradmill::pipeline

@@ -1,0 +1,248 @@
+#include "pipeline/plan/recipe.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+#include <vector>
+
+#include "base/error.h"
+#include "ml/ensemble/portfolio.h"
+#include "ml/hyperparameters.h"
+#include "ml/learners/mlp/search.h"
+#include "pipeline/options/option_scope.h"
+#include "pipeline/plan/candidates.h"
+#include "pipeline/plan/metric_choice.h"
+#include "pipeline/plan/row_split.h"
+
+namespace gradmill::pipeline {
+namespace {
+
+/// Returns whether the user has left the choice of networks to validation.
+bool may_compare_candidates(const DataShape& data, const TrainingOptions& options) {
+  return !data.inputs.empty() && options.rule.optimizer == ml::Optimizer::kAdam &&
+         !options.given.contains("members") && !options.given.contains("hidden") &&
+         !options.given.contains("epochs");
+}
+
+std::vector<CandidateKind> candidate_kinds(const DataShape& data, const TrainingOptions& options) {
+  if (has_only_text(data)) {
+    return {CandidateKind::kShallow};
+  }
+  if (options.effort == Effort::kFast) {
+    return {CandidateKind::kFast};
+  }
+  if (!may_compare_candidates(data, options)) {
+    return {CandidateKind::kWide};
+  }
+  const auto has = [&](ml::InputEncoding encoding) {
+    return count_fields(data.inputs, encoding) > 0;
+  };
+  const bool is_accurate = options.effort == Effort::kAccurate;
+  const bool tries_all = data.rows >= kRowsOfTinyTable || is_accurate;
+  std::vector<CandidateKind> kinds = {CandidateKind::kBinned};
+  if (tries_all || data.targets.spans_magnitudes || has_many_columns(data) ||
+      has(ml::InputEncoding::kCode) || has(ml::InputEncoding::kEmbedding)) {
+    kinds.push_back(CandidateKind::kSelective);
+  }
+  if (tries_all || data.targets.is_skewed) {
+    kinds.push_back(CandidateKind::kSmooth);
+  }
+  if (has(ml::InputEncoding::kBag)) {
+    kinds.push_back(CandidateKind::kShallow);
+  }
+  if (is_accurate && !is_large(data)) {
+    kinds.insert(kinds.end(), {CandidateKind::kSparse, CandidateKind::kDeep});
+  }
+  return kinds;
+}
+
+/// Compares the candidates on a few folds, and then trains the useful ones on all. Costly
+/// candidates get fewer folds.
+ml::Portfolio small_table_portfolio(const DataShape& data,
+                                    const TrainingOptions& options,
+                                    std::vector<ml::TrainingConfig>& rules) {
+  constexpr double kWorkOfCostlyFit = 2e11;
+  constexpr std::uint32_t kEmbeddingRowsToGrowMax = 8192;
+  const bool adapts = rules.size() > 1 && options.effort == Effort::kAuto;
+  std::uint32_t pilot_folds = data.rows < 10'000 ? 4 : 2;
+
+  if (adapts && ml::fit_work(rules.front(), data.rows) > kWorkOfCostlyFit) {
+    pilot_folds = 1;
+    for (ml::TrainingConfig& rule : rules) {
+      rule.members = std::min(rule.members, 5U);
+    }
+  }
+  return {.pilot_folds = std::min(pilot_folds, rules.front().members),
+          .may_grow = rules.size() > 1 && data.rows >= kRowsToGrow &&
+                      data.inputs.embedding_rows() <= kEmbeddingRowsToGrowMax};
+}
+
+/// With many rows, work gains more in longer and larger fits than in further members.
+ml::Portfolio large_table_portfolio(const DataShape& data,
+                                    const TrainingOptions& options,
+                                    std::vector<ml::TrainingConfig>& rules) {
+  constexpr std::uint32_t kFolds = 16;
+  const std::uint32_t usual = training_shard_count(data, options) > 1 ? 1 : 2;
+  const std::uint32_t members = options.given.contains("members")     ? options.rule.members
+                                : options.effort == Effort::kAccurate ? 4 * usual
+                                                                      : usual;
+  for (ml::TrainingConfig& rule : rules) {
+    rule.members = std::min(std::max(members, kFolds), data.folds_max);
+  }
+  return {.pilot_folds = usual,
+          .may_grow = options.effort != Effort::kFast && may_compare_candidates(data, options),
+          .growth_steps = 3,
+          .members_max = members};
+}
+
+Recipe ensemble_plan(const DataShape& data, const TrainingOptions& options) {
+  const std::vector<CandidateKind> kinds = candidate_kinds(data, options);
+  const bool compares = kinds.size() > 1;
+  // Text that is only noise, such as names, is easily overfitted, so some candidates ignore text.
+  DataShape without_text = data;
+  recode_fields(without_text.inputs, ml::InputEncoding::kBag, ml::InputEncoding::kIgnored);
+  std::vector<ml::TrainingConfig> rules;
+  for (const CandidateKind kind : kinds) {
+    const bool reads_text =
+        !compares || kind == CandidateKind::kShallow || kind == CandidateKind::kSelective;
+    rules.push_back(make_candidate(kind, reads_text ? data : without_text, options));
+  }
+
+  EnsemblePlan plan;
+  plan.portfolio = is_large(data) ? large_table_portfolio(data, options, rules)
+                                  : small_table_portfolio(data, options, rules);
+  plan.portfolio.is_temporal = !options.columns.time.empty();
+  return {{plan, {}}, std::move(rules), training_shard_count(data, options)};
+}
+
+RoundsPlan explicit_round_plan(const DataShape& data, const TrainingOptions& options) {
+  RoundsPlan plan;
+  plan.rule = options.rule;
+  plan.rule.topology = {{data.features, data.outputs}};
+  std::vector<std::uint32_t>& units = plan.rule.topology.units;
+  units.insert(units.begin() + 1, options.hidden.begin(), options.hidden.end());
+  plan.rule.objective = data.objective;
+  plan.server = options.server;
+  plan.rounds = options.rounds;
+  plan.validate_every = options.validate_every;
+  plan.early_stop = options.early_stop;
+  plan.keep_best = !options.shards_by_file();
+  const bool has_classes = ml::has_classes(data.objective);
+  if (!has_classes && !options.given.contains("label-smoothing")) {
+    plan.rule.label_smoothing = 0;
+  }
+  if (data.targets.is_multi_label) {
+    if (options.shards_by_file()) {
+      throw invalid_option("optimizer",
+                           "multi-label classification cannot use optimizer gd",
+                           {"task", "regression", "choose another optimiser, or use {}"});
+    }
+    plan.rule.output.link = ml::Link::kLogit;
+  }
+  if (const auto output = output_for_metric(data, options.metric);
+      output && !options.shards_by_file()) {
+    plan.rule.output = *output;
+  }
+  if (options.uses_preset_learning_rate) {
+    // Preset learning rates were tuned on eleven shards, whose gradient noise averages out.
+    // Regression needs a lower rate because its gradient, unlike that of softmax, is unbounded.
+    const auto shards = static_cast<double>(shard_count(data.rows, data.features));
+    plan.rule.learning_rate *= std::min(1.0, shards / 11) * (has_classes ? 1 : 0.1);
+  }
+  return plan;
+}
+
+}  // namespace
+
+void DataShape::set_columns(const table::Encoder& encoder) {
+  columns = encoder.columns().size();
+  inputs = encoder.input_layout();
+  day_fields.clear();
+  std::size_t field = 0;
+  for (const table::EncodedColumn& column : encoder.columns()) {
+    const auto* const number = std::get_if<table::NumericInput>(&column.input);
+    if (encoder.is_compact() && number != nullptr && !number->date_format.empty() &&
+        !number->codes.empty()) {
+      day_fields.push_back(field + 1);
+    }
+    field += table::compact_fields(column).size();
+  }
+}
+
+table::EncoderOptions encoder_options(const table::Schema& schema,
+                                      const TrainingOptions& options,
+                                      bool is_head) {
+  constexpr std::size_t kBinnedColumnsMax = 200;
+  if (!options.uses_default_recipe()) {
+    return {.standardizes = false};
+  }
+  std::size_t binned = 0;
+  for (std::size_t n = 0; n < schema.columns.size(); ++n) {
+    const table::ColumnSummary& column = schema.columns[n];
+    binned +=
+        schema.is_feature(n) && column.type != table::ColumnType::kCategory && column.values > 3
+            ? 1U
+            : 0U;
+  }
+  const std::size_t bins = binned > kBinnedColumnsMax ? 0 : 16;
+  if (is_head) {
+    return {.bins = bins};
+  }
+  return {.bins = bins,
+          .max_categories = SIZE_MAX,
+          .min_category_rows = 1,
+          .is_compact = true,
+          .finds_codes = bins > 0};
+}
+
+void check_data_scopes(const DataShape& data,
+                       const TrainingOptions& options,
+                       bool is_ensemble,
+                       bool has_validation_data) {
+  const OptionValues& values = options.values;
+  const auto has = [&](ml::InputEncoding encoding) {
+    return count_fields(data.inputs, encoding) > 0;
+  };
+  check_scope(values, scope::kSplit, is_ensemble || !has_validation_data);
+  check_scope(values, scope::kSingleLabel, ml::has_classes(data.objective) || data.outputs == 1);
+  check_scope(values, scope::kClassification, ml::has_classes(data.objective));
+  check_scope(
+      values, scope::kDropout, values.contains("dropout") ? options.rule.dropout > 0 : is_ensemble);
+  check_scope(values, scope::kCompactRows, !data.inputs.empty());
+  check_scope(values, scope::kEmbeddings, data.inputs.embedding_rows() > 0);
+  check_scope(values, scope::kCategoryEmbeddings, has(ml::InputEncoding::kEmbedding));
+  check_scope(values, scope::kTextEmbeddings, has(ml::InputEncoding::kBag));
+}
+
+void apply_overrides(const TrainingOptions& options, ml::TrainingConfig& rule) {
+  for (const ml::Hyperparameter& parameter : ml::hyperparameters()) {
+    if (options.given.contains(parameter.name)) {
+      parameter.set(rule, parameter.get(options.rule));
+    }
+  }
+}
+
+Recipe plan_for(const DataShape& data, const TrainingOptions& options) {
+  if (!options.uses_default_recipe()) {
+    return {{explicit_round_plan(data, options), {}}};
+  }
+  return ensemble_plan(data, options);
+}
+
+std::size_t training_shard_count(const DataShape& data, const TrainingOptions& options) {
+  constexpr std::size_t kWholeFitRowsMax = 2'000'000;
+  constexpr std::size_t kWholeFitBytesMax = std::size_t{256} << 20U;
+  const std::size_t bytes = data.rows * data.features * sizeof(float);
+  if (options.strategy == Strategy::kAuto
+          ? data.rows <= kWholeFitRowsMax && bytes <= kWholeFitBytesMax
+          : options.strategy == Strategy::kEnsemble) {
+    return 1;
+  }
+  // An epoch makes little more progress than the steps on one shard, so shards must stay long.
+  constexpr std::size_t kShardRows = 300'000;
+  constexpr std::size_t kShardBytesMax = std::size_t{64} << 20U;
+  const std::size_t wanted = std::clamp<std::size_t>(data.rows / kShardRows, 4, 32);
+  return std::max(wanted, 1 + bytes / kShardBytesMax);
+}
+
+}  // namespace gradmill::pipeline

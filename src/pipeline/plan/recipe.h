@@ -1,0 +1,80 @@
+// The default recipe: the hyperparameters used unless the user overrides them. They depend only on
+// the data, never on timing or on the number of nodes.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+#include "pipeline/options/training_options.h"
+#include "protocol/job_specification.h"
+#include "table/encode/encoder.h"
+
+namespace gradmill::pipeline {
+
+/// The properties of numeric targets that decide which link functions are tried.
+struct TargetProfile {
+  bool is_multi_label = false;
+  bool is_non_negative = false;
+  bool is_skewed = false;  ///< Every target is non-negative and has a long right tail.
+  double largest = 0;
+  double smallest = 0;
+  bool has_zero = false;
+  /// Every target has a long right tail and few negative values. Above its floor (zero, or its
+  /// lowest positive values), the 95th percentile is over 100 times the 5th.
+  bool spans_magnitudes = false;
+  bool has_mass_at_floor = false;  ///< Over 5% of some target's values are at or below its floor.
+};
+
+/// The dimensions of the encoded training data, and the training objective.
+struct DataShape {
+  std::size_t rows = 0;
+  std::uint32_t features = 0;  ///< The number of values in an encoded row.
+  std::uint32_t outputs = 0;
+  ml::Objective objective = ml::Objective::kCrossEntropy;
+  TargetProfile targets{};
+  std::uint32_t folds_max = ml::kMembersMax;  ///< Each fold needs at least one group.
+  std::size_t columns = 0;                    ///< The number of feature columns.
+  ml::InputLayout inputs{};                   ///< Empty unless the rows are compact.
+  std::vector<std::size_t> day_fields{};  ///< The fields of `inputs` that identify a date's day.
+
+  /// Sets `columns`, `inputs` and `day_fields`.
+  void set_columns(const table::Encoder& encoder);
+};
+
+/// Chooses how to encode a table. The default recipe uses compact rows, except for a head.
+[[nodiscard]] table::EncoderOptions encoder_options(const table::Schema& schema,
+                                                    const TrainingOptions& options,
+                                                    bool is_head);
+
+/// Throws Error(kInvalidInput) for an option that would have no effect on this data and plan.
+void check_data_scopes(const DataShape& data,
+                       const TrainingOptions& options,
+                       bool is_ensemble,
+                       bool has_validation_data);
+
+/// Copies the hyperparameters that the user set to `rule`.
+void apply_overrides(const TrainingOptions& options, ml::TrainingConfig& rule);
+
+/// Returns Recipe::shards. Whole fits need no communication, so they are preferred until one slot
+/// would have to hold and pass over too many rows.
+[[nodiscard]] std::size_t training_shard_count(const DataShape& data,
+                                               const TrainingOptions& options);
+
+/// A training plan without data.
+struct Recipe {
+  JobSpecification specification;
+  /// The candidates of an ensemble. They become learners once the data has completed them.
+  std::vector<ml::TrainingConfig> networks{};
+  /// The training shards of an ensemble. If there are several, each fit runs in rounds.
+  std::size_t shards = 1;
+};
+
+/// Chooses a job's network architecture, hyperparameters and training method, leaving the data
+/// references and standardization unset.
+///
+/// The job trains an ensemble, unless the user has configured the rounds of a single network.
+/// Hyperparameters that the user set override the automatic choices.
+[[nodiscard]] Recipe plan_for(const DataShape& data, const TrainingOptions& options);
+
+}  // namespace gradmill::pipeline

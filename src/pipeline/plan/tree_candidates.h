@@ -1,0 +1,20 @@
+// The boosted trees of the default recipe. bench/NOTES.md has the experiments behind them.
+#pragma once
+
+#include <vector>
+
+#include "ml/learners/trees/tree_config.h"
+#include "pipeline/plan/recipe.h"
+
+namespace gradmill::pipeline {
+
+/// Returns whether trees are worth their time unless the user asks for them. Unlike a network's,
+/// that time grows with the product of columns and classes.
+[[nodiscard]] bool are_trees_affordable(const DataShape& data);
+
+/// Returns at least one candidate with the problem, folds, seed and link of `network`.
+[[nodiscard]] std::vector<ml::TreeConfig> tree_candidates(const DataShape& data,
+                                                          const TrainingOptions& options,
+                                                          const ml::TrainingConfig& network);
+
+}  // namespace gradmill::pipeline

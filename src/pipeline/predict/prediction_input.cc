@@ -1,0 +1,189 @@
+#include "pipeline/predict/prediction_input.h"
+
+#include <algorithm>
+#include <iterator>
+#include <map>
+#include <set>
+#include <utility>
+
+#include <fmt/core.h>
+
+#include "base/error.h"
+#include "base/formats/text.h"
+#include "model/bad_rows.h"
+
+namespace gradmill::pipeline {
+namespace {
+
+/// Copies the columns to pass through. Absent identifiers are ignored, as no model needs them.
+std::vector<table::Column> passed_columns(const table::Table& table,
+                                          const std::vector<std::string>& identifiers,
+                                          const std::vector<std::string>& keep) {
+  std::set<std::string> absent(keep.begin(), keep.end());
+  std::vector<table::Column> columns;
+  for (const table::Column& column : table.columns) {
+    if (absent.erase(column.name) > 0 || std::ranges::count(identifiers, column.name) > 0) {
+      columns.push_back(column);
+    }
+  }
+  if (!absent.empty()) {
+    throw invalid_option("keep",
+                         fmt::format("the table has no column {}; its columns range from {} to {}",
+                                     formats::in_quotes(*absent.begin()),
+                                     formats::in_quotes(table.columns.front().name),
+                                     formats::in_quotes(table.columns.back().name)));
+  }
+  return columns;
+}
+
+/// Makes the invalid numbers and dates that the model can impute missing, and adds notes on them.
+void clear_invalid_cells(const model::Signature& signature, table::Table& table) {
+  table::Table typed = table;
+  signature.interpret_table(typed);
+  std::map<std::string_view, const table::NumericInput*> inputs;
+  for (const table::EncodedColumn& known : signature.encoder.columns()) {
+    inputs[known.name] = std::get_if<table::NumericInput>(&known.input);
+  }
+  for (std::size_t n = 0; n < typed.columns.size(); ++n) {
+    const table::Column& column = typed.columns[n];
+    const table::NumericInput* const input = inputs[column.name];
+    if (input == nullptr || !input->median) {
+      continue;
+    }
+    std::size_t count = 0;
+    table.columns[n].reinterpret([&](table::Cell cell, std::size_t row) {
+      const bool is_invalid = model::is_unparsable_text(column.cells[row], column, *input);
+      count += is_invalid ? 1 : 0;
+      return is_invalid ? table::Cell() : cell;
+    });
+    if (count > 0) {
+      table.notes.push_back(
+          {.code = "invalid_values",
+           .column = column.name,
+           .message =
+               fmt::format("column {}: {} of {} values are not valid; they are treated as missing",
+                           formats::in_quotes(column.name),
+                           count,
+                           typed.rows())});
+    }
+  }
+}
+
+PredictionInput prepared_input(const model::Signature& signature,
+                               table::Table table,
+                               const std::string& name) {
+  PredictionInput input = {std::move(table)};
+  input.warnings.insert(input.warnings.end(), input.table.notes.begin(), input.table.notes.end());
+  std::ranges::move(signature.prepare_table(input.table, name, &input.incomplete),
+                    std::back_inserter(input.warnings));
+  return input;
+}
+
+}  // namespace
+
+std::vector<std::string> PredictionInput::row_names(std::size_t first, std::size_t count) const {
+  std::vector<std::string> names(items.empty() ? 0 : count);
+  for (std::size_t n = 0; n < names.size(); ++n) {
+    names[n] = items[first + n].name;
+  }
+  return names;
+}
+
+Diagnostics PredictionInput::all_warnings() const {
+  Diagnostics all = warnings;
+  if (!table.bad_rows.empty()) {
+    const table::BadRow& first = table.bad_rows.front();
+    all.push_back(Diagnostic{
+        .code = "unusable_rows",
+        .message = fmt::format("unusable rows are skipped: {} of {}, first at row {}: {}",
+                               table.bad_rows.size(),
+                               rows(),
+                               first.row + 1,
+                               first.message)});
+  }
+  return all;
+}
+
+bool takes_items(const ServedModel& model) {
+  return model.backbone &&
+         (model.backbone->input != InputKind::kTextTable || model.layout.embedding > 0);
+}
+
+bool reads_table_rows(const ServedModel& model, const std::string& name) {
+  return !takes_items(model) || (model.has_encoder && model.layout.embedding == 0 &&
+                                 (name == "-" || is_text_table_name(name)));
+}
+
+table::ReadOptions input_read_options(const model::Signature& signature,
+                                      const table::ReadOptions& given,
+                                      const std::vector<std::string>& keep) {
+  const table::Header& header = signature.encoder.header();
+  table::ReadOptions reading = header.read_options(given);
+  reading.on_bad_rows = table::OnBadRows::kKeep;
+  if (header.has_header) {  // Otherwise, columns are matched by position.
+    std::set<std::string>& needed = reading.needed.emplace(signature.used_columns());
+    for (const auto* const names : {&header.targets, &header.identifiers, &keep}) {
+      needed.insert(names->begin(), names->end());
+    }
+    if (!header.weight.empty()) {
+      needed.insert(header.weight);
+    }
+  }
+  return reading;
+}
+
+PredictionInput table_input(const model::Signature& signature,
+                            table::Table table,
+                            const std::string& name) {
+  PredictionInput input = prepared_input(signature, std::move(table), name);
+  model::require_usable_row(input.table, name);
+  input.details = RowDetails::of(input.table, {});
+  return input;
+}
+
+PredictionInput identified_table_input(const model::Signature& signature,
+                                       table::Table table,
+                                       const std::string& name,
+                                       const std::vector<std::string>& keep) {
+  PredictionInput input = table_part_input(signature, std::move(table), name, keep);
+  model::require_usable_row(input.table, name);
+  return input;
+}
+
+PredictionInput table_part_input(const model::Signature& signature,
+                                 table::Table table,
+                                 const std::string& name,
+                                 const std::vector<std::string>& keep,
+                                 bool imputes_all) {
+  try {
+    signature.name_columns(table);
+  } catch (const Error& error) {
+    throw with_context(name, error);
+  }
+  // The columns are copied before prepared_input() replaces invalid values.
+  const std::vector<table::Column> passed =
+      passed_columns(table, signature.encoder.header().identifiers, keep);
+  if (imputes_all) {
+    clear_invalid_cells(signature, table);
+  }
+  PredictionInput input = prepared_input(signature, std::move(table), name);
+  input.details = RowDetails::of(input.table, passed);
+  if (signature.takes_items()) {
+    input.items = table_texts(input.table, signature, {}, input.warnings);
+  }
+  return input;
+}
+
+Predictions predict_range(const model::Model& model,
+                          const PredictionInput& input,
+                          std::size_t first,
+                          std::size_t count,
+                          const model::PredictOptions& options) {
+  if (!input.is_table()) {
+    return predict_items(model, std::span(input.items).subspan(first, count), options);
+  }
+  const model::Rows rows = model::rows_from(first, count);
+  return model.predict(model::TableRows{&input.table, rows, input.incomplete}, options);
+}
+
+}  // namespace gradmill::pipeline

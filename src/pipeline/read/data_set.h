@@ -1,0 +1,63 @@
+// Locates and reads the training and validation data of a job.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "pipeline/options/training_options.h"
+#include "table/read/file_system.h"
+#include "table/table.h"
+
+namespace gradmill::pipeline {
+
+/// The files and directories that a user names.
+struct DataPaths {
+  std::vector<std::string> training;
+  std::string validation{};  ///< May be empty.
+};
+
+/// Returns the file system that a path belongs to.
+using FileSystemOf = std::function<const table::FileSystem&(const std::string& path)>;
+
+/// The paths of a job's data files, grouped by role.
+struct DataFiles {
+  std::vector<std::string> training;
+  std::vector<std::string> validation;
+  std::vector<std::string> ignored;  ///< Files in a data directory that the job does not use.
+};
+
+/// Expands files and directories into lists of training and validation files.
+///
+/// Within a directory, files named "valid*" are validation data. If any files are named "train*",
+/// only those are training data. A non-empty `validation` path replaces the validation files found
+/// this way. Throws Error(kInvalidInput) if there is no training file.
+[[nodiscard]] DataFiles find_data_files(
+    const DataPaths& paths,
+    const FileSystemOf& files_of = [](const std::string&) -> const table::FileSystem& {
+      return table::local_files();
+    });
+
+/// Describes the ignored files, of which there must be at least one.
+[[nodiscard]] Diagnostic ignored_files_note(const std::vector<std::string>& ignored);
+
+/// The parsed training table, the optional validation table, and the files that they came from.
+struct DataSet {
+  DataFiles files;
+  table::Table training{};
+  std::optional<table::Table> validation{};
+  /// Whether the last training column holds sample weights that the user supplied separately. The
+  /// model then does not list that column among its inputs.
+  bool has_appended_weights = false;
+};
+
+/// Parses the data files. Throws Error(kInvalidInput), naming the file, if one cannot be parsed.
+[[nodiscard]] DataSet read_data_set(DataFiles files, const table::ReadOptions& options = {});
+
+/// Derives a model name from a local or `store:` path by dropping its directory and a file's
+/// extensions. A directory called train or training is named after its parent. Returns "model" for
+/// standard input and other file descriptors.
+[[nodiscard]] std::string default_model_name(const std::string& path);
+
+}  // namespace gradmill::pipeline

@@ -1,0 +1,281 @@
+#include "pipeline/split/partition.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <charconv>
+#include <set>
+#include <utility>
+
+#include <fmt/core.h>
+
+#include "base/binary_codec.h"
+#include "base/formats/text.h"
+#include "base/plain_text.h"
+#include "base/spill_file.h"
+#include "model/signature.h"
+#include "pipeline/read/blob_files.h"
+#include "table/cell_text.h"
+#include "table/read/csv/text_buffer.h"
+#include "table/read/formats/arrow_table.h"
+#include "table/read/join_files.h"
+#include "table/read/names.h"
+#include "table/read/partitions.h"
+
+namespace gradmill::pipeline {
+namespace {
+
+/// A temporary copy of a file that has only the contents of a range, and holes elsewhere.
+class SparseCopy final : public table::ByteSource {
+ public:
+  SparseCopy(const FileRange& range, const BlobLoader& load) {
+    write("PAR1", 0);
+    ExtentReader reader(load);
+    for (const auto& [start, content] : range.contents) {
+      std::uint64_t offset = start;
+      for (const FileExtent& extent : content) {
+        write(reader.view(extent), offset);
+        offset += extent.bytes;
+      }
+    }
+  }
+
+  /// Only a worker reads the file, through its descriptor.
+  [[nodiscard]] std::size_t read(std::span<char> /*buffer*/) override { return 0; }
+  [[nodiscard]] int descriptor() const override { return file_.descriptor().get(); }
+
+ private:
+  void write(std::string_view bytes, std::uint64_t offset) const {
+    if (::pwrite(
+            file_.descriptor().get(), bytes.data(), bytes.size(), static_cast<off_t>(offset)) !=
+        std::ssize(bytes)) {
+      throw Error(ErrorCode::kFailed,
+                  "cannot write a temporary file; set TMPDIR to a directory with free space");
+    }
+  }
+
+  SpillFile file_;
+};
+
+table::FileTable read_parquet_range(const FileRange& range,
+                                    const table::ReadOptions& options,
+                                    std::uint64_t bytes_max,
+                                    const BlobLoader& load,
+                                    RowOrigins& origins,
+                                    const std::stop_token& stop) {
+  table::ByteInput input(std::make_unique<SparseCopy>(range, load), range.path, bytes_max);
+  table::FileTable file;
+  file.name = input.name();
+  file.table = table::read_parquet_rows(input, options, range.first_row, range.rows, stop);
+  require_input(file.table.rows() == range.rows,
+                file.name + ": has fewer rows than its footer declares; copy or export it again");
+  for (std::uint64_t row = 0; row < range.rows; ++row) {
+    origins.rows.push_back({range.file, range.first_row + row + 1});
+  }
+  return file;
+}
+
+table::FileTable read_text_range(const FileRange& range,
+                                 table::ReadOptions options,
+                                 const BlobLoader& load,
+                                 RowOrigins& origins) {
+  const TextRange& text = range.text.value();
+  BinaryReader::require(text.columns > 0 && text.columns <= text.layout.width &&
+                        (text.names.empty() || text.names.size() == text.layout.width));
+  const Blob prefix = make_blob('\n' + text.header_row);
+  FileContents contents = {{range.path, {{prefix.ref, 0, prefix.ref.bytes}}}};
+  std::ranges::copy(range.contents.at(0), std::back_inserter(contents[range.path]));
+  table::ByteInput input = BlobFiles(contents, [&](const BlobRef& ref) {
+                             return ref == prefix.ref ? prefix : load(ref);
+                           }).open(range.path);
+  table::TextLayout layout = text.layout;
+  layout.first_line -= table::count_line_endings(text.header_row);
+  options.format.encoding.clear();
+  std::vector<std::uint64_t> lines;
+  table::FileTable file = table::read_text_rows(input, options, layout, lines);
+  table::Table& rows = file.table;
+  rows.origins = model::rows_from(0, rows.rows());
+  if (!text.header_row.empty()) {
+    require_input(!lines.empty() && lines.front() == layout.first_line,
+                  file.name + ": its header is not a regular row; remove the lines above it");
+    table::remove_header(rows);
+  }
+  if (!text.names.empty()) {
+    table::set_names(rows, text.names, file.name);
+  }
+  for (; rows.columns.size() > text.columns; rows.columns.pop_back()) {
+    const table::Cells& cells = rows.columns.back().cells;
+    const auto value = std::find_if(
+        cells.begin(), cells.end(), [](table::Cell cell) { return !cell.is_missing(); });
+    if (value != cells.end()) {
+      throw invalid_input(
+          fmt::format("{}: line {} has a value in column {}, which has no name and is empty in the "
+                      "first rows; name it in a header",
+                      file.name,
+                      lines[rows.origins[value.row()]],
+                      rows.columns.size()));
+    }
+  }
+  for (const std::uint32_t row : std::exchange(rows.origins, {})) {
+    origins.rows.push_back({range.file, lines[row]});
+  }
+  return file;
+}
+
+void add_decimal(FileDecimals& all,
+                 const std::string& path,
+                 const std::string& column,
+                 char decimal) {
+  if (all[path].try_emplace(column, decimal).first->second == decimal) {
+    return;
+  }
+  if (column.empty()) {
+    throw invalid_input(Diagnostic{
+        .code = "ambiguous_decimal",
+        .message =
+            plain_line(path) + ": some rows imply a decimal point and others a decimal comma",
+        .remedy = {.option = "decimal", .advice = "choose one with {}"}});
+  }
+  throw invalid_input(Diagnostic{
+      .code = "ambiguous_decimal",
+      .column = column,
+      .message = fmt::format("{}: in column {}, some rows imply that 1.234 is a fraction and "
+                             "others that it is 1234; write the column with decimal commas",
+                             plain_line(path),
+                             formats::in_quotes(column)),
+      .remedy = {"decimal", ".", "or use {} if no column has decimal commas"}});
+}
+
+}  // namespace
+
+std::uint64_t Partition::rows() const {
+  std::uint64_t sum = 0;
+  for (const FileRange& range : ranges) {
+    sum += range.rows;
+  }
+  return sum;
+}
+
+std::vector<Blob> Partition::chunks() const {
+  std::set<BlobRef> seen;
+  std::vector<Blob> all;
+  for (const FileRange& range : ranges) {
+    for (const auto& [offset, content] : range.contents) {
+      for (const FileExtent& extent : content) {
+        if (seen.insert(extent.chunk).second) {
+          all.push_back({extent.chunk, nullptr});
+        }
+      }
+    }
+  }
+  return all;
+}
+
+std::string RowOrigins::describe(std::size_t row) const {
+  return fmt::format("{} {} of {}",
+                     has_lines ? "line" : "row",
+                     rows.at(row).line,
+                     plain_line(paths.at(rows.at(row).file)));
+}
+
+Diagnostic RowOrigins::locate(Diagnostic diagnostic) const {
+  constexpr std::string_view kPhrase = " in row ";
+  std::string& text = diagnostic.message;
+  if (const std::size_t at = text.rfind(kPhrase); at != std::string::npos) {
+    std::size_t row = 0;
+    const char* const end =
+        std::from_chars(&text[at + kPhrase.size()], &text[text.size()], row).ptr;
+    if (row >= 1 && row <= rows.size()) {
+      text = text.substr(0, at) + " in " + describe(row - 1) + end;
+    }
+  }
+  return diagnostic;
+}
+
+void merge_decimals(FileDecimals& all, const FileDecimals& next) {
+  for (const auto& [path, columns] : next) {
+    for (const auto& [column, decimal] : columns) {
+      add_decimal(all, path, column, decimal);
+    }
+  }
+}
+
+void add_column_decimals(FileDecimals& all,
+                         const table::Column& column,
+                         const RowOrigins& origins) {
+  // Among decimal commas, a number with a point is a literal. Numbers in free text do not matter.
+  const auto has_commas = [](const auto& file) { return file.second.at("") == ','; };
+  const auto is_number = [](table::Cell cell) { return cell.is_number(); };
+  if (column.spellings.literals().size() == 0 || std::ranges::none_of(all, has_commas) ||
+      std::cmp_less(std::count_if(column.cells.begin(), column.cells.end(), is_number),
+                    column.texts.size())) {
+    return;
+  }
+  for (std::size_t row = 0; row < column.cells.size(); ++row) {
+    const table::Cell cell = column.cells[row];
+    const std::string text = cell.is_number() ? column.original_text(row) : "";
+    if (text.find('.') == std::string::npos) {
+      continue;
+    }
+    const bool by_point = table::parse_formatted_number(text, '.') == cell.number();
+    const bool by_comma = table::parse_formatted_number(text, ',') == cell.number();
+    const auto file = all.find(origins.paths.at(origins.rows.at(row).file));
+    if (by_point != by_comma && file != all.end() && has_commas(*file)) {
+      add_decimal(all, file->first, column.name, by_point ? '.' : ',');
+    }
+  }
+}
+
+PartitionRows read_partition(const Partition& partition,
+                             const table::ReadOptions& options,
+                             std::span<const Blob> chunks,
+                             const std::stop_token& stop) {
+  BinaryReader::require(!partition.ranges.empty());
+  const BlobLoader load = loader_of({chunks.begin(), chunks.end()});
+  PartitionRows result;
+  std::vector<table::FileTable> files;
+  std::vector<std::string> paths;
+  for (const FileRange& range : partition.ranges) {
+    result.origins.paths[range.file] = paths.emplace_back(range.path);
+    result.origins.has_lines = range.text.has_value();
+    table::FileTable& file = files.emplace_back(
+        range.text
+            ? read_text_range(range, options, load, result.origins)
+            : read_parquet_range(range, options, partition.bytes_max, load, result.origins, stop));
+    for (table::Column& column : file.table.columns) {
+      table::apply_na_values(column, options.format);
+    }
+    file.table.format = options.format;
+    file.table.format.prefers_decimal_comma = file.decimal == ',';
+    if (file.decimal) {
+      result.decimals[range.path][""] = *file.decimal;
+    }
+  }
+  for (table::BadRow& bad : files.front().table.bad_rows) {  // The others are named below.
+    bad.message.insert(0, partition.ranges.front().file > 0 ? files.front().name + ": " : "");
+  }
+  result.table = table::concatenate_files(std::move(files));
+  if (!partition.keys.empty()) {
+    table::add_partition_columns(
+        result.table, paths, {.format = options.format, .expected = partition.keys});
+  }
+  return result;
+}
+
+Diagnostics condense(const Diagnostics& of_partitions) {
+  Diagnostics kept;
+  std::map<std::pair<std::string, std::string>, std::size_t> counts;
+  for (const Diagnostic& diagnostic : of_partitions) {
+    if (++counts[{diagnostic.code, diagnostic.column}] == 1) {
+      kept.push_back(diagnostic);
+    }
+  }
+  for (Diagnostic& first : kept) {
+    if (const std::size_t count = counts[{first.code, first.column}]; count > 1) {
+      first.message += fmt::format(" (the first of {} such reports on parts of the table)", count);
+    }
+  }
+  return kept;
+}
+
+}  // namespace gradmill::pipeline

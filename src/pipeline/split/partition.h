@@ -1,0 +1,127 @@
+// Partitions: parts of a table that any process can read on its own.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <span>
+#include <stop_token>
+#include <string>
+#include <vector>
+
+#include "protocol/file_content.h"
+#include "table/read/csv/text_table.h"
+#include "table/table_codec.h"
+
+namespace gradmill::table {
+
+auto as_tuple(MaybeConst<TextLayout> auto& layout) {
+  return std::tie(layout.dialect,
+                  layout.width,
+                  layout.has_comments,
+                  layout.decimal,
+                  layout.numeric_columns,
+                  layout.first_line);
+}
+/// Omits what only a model sets.
+auto as_tuple(MaybeConst<ReadOptions> auto& options) {
+  return std::tie(options.format,
+                  options.on_bad_rows,
+                  options.expected,
+                  options.sheet,
+                  options.explicit_options,
+                  options.ignored);
+}
+
+}  // namespace gradmill::table
+
+namespace gradmill::pipeline {
+
+/// How to read a range of CSV records.
+struct TextRange {
+  table::TextLayout layout;        ///< With the first line of the range.
+  std::string header_row;          ///< As written, to recognise its repetitions. May be empty.
+  std::vector<std::string> names;  ///< Empty if the table has no header.
+  std::uint64_t columns = 0;       ///< Without the empty columns that trailing delimiters create.
+};
+
+/// Consecutive rows of one file.
+struct FileRange {
+  std::uint64_t file = 0;  ///< Its index among the table's files.
+  std::string path{};
+  std::optional<TextRange> text{};  ///< Unset for Parquet.
+  /// The records in UTF-8, or the row groups and the footer by their offsets in the file.
+  std::map<std::uint64_t, FileContent> contents{};
+  std::uint64_t first_row = 0;  ///< Parquet only.
+  std::uint64_t rows = 0;       ///< For text, it includes blank lines and comments.
+};
+
+/// A range of a large file, or several small files.
+struct Partition {
+  std::vector<FileRange> ranges{};
+  std::vector<std::string> keys{};       ///< The `key=value` directories that are columns.
+  std::uint64_t bytes_max = UINT64_MAX;  ///< See DataLimits::table_bytes.
+
+  [[nodiscard]] std::uint64_t rows() const;
+  /// Returns the blobs that it refers to, without bytes or duplicates.
+  [[nodiscard]] std::vector<Blob> chunks() const;
+};
+
+auto as_tuple(MaybeConst<TextRange> auto& text) {
+  return std::tie(text.layout, text.header_row, text.names, text.columns);
+}
+auto as_tuple(MaybeConst<FileRange> auto& range) {
+  return std::tie(range.file, range.path, range.text, range.contents, range.first_row, range.rows);
+}
+auto as_tuple(MaybeConst<Partition> auto& partition) {
+  return std::tie(partition.ranges, partition.keys, partition.bytes_max);
+}
+
+/// Where the rows of a table were read.
+struct RowOrigins {
+  struct Origin {
+    std::uint64_t file = 0;
+    std::uint64_t line = 0;  ///< From 1. In Parquet, the row.
+  };
+
+  std::vector<Origin> rows;
+  std::map<std::uint64_t, std::string> paths;  ///< By file index.
+  bool has_lines = true;
+
+  /// Returns a phrase such as "line 7 of a.csv".
+  [[nodiscard]] std::string describe(std::size_t row) const;
+  /// Replaces the table's row number after "in row" in a message with describe().
+  [[nodiscard]] Diagnostic locate(Diagnostic diagnostic) const;
+};
+
+auto as_tuple(MaybeConst<RowOrigins> auto& origins) {
+  return std::tie(origins.rows, origins.paths, origins.has_lines);
+}
+
+/// The decimal separators that were detected, by path and column. The column "" is the whole file.
+using FileDecimals = std::map<std::string, std::map<std::string, char>>;
+
+/// Adds the separators of a further partition. Throws Error(kInvalidInput) if they differ.
+void merge_decimals(FileDecimals& all, const FileDecimals& next);
+
+/// Adds the separator with which the points in `column` were read, in files with decimal commas.
+/// There, each partition infers from its own rows whether 1.234 is a fraction. Throws like
+/// merge_decimals().
+void add_column_decimals(FileDecimals& all, const table::Column& column, const RowOrigins& origins);
+
+struct PartitionRows {
+  table::Table table;  ///< May have no rows.
+  RowOrigins origins;
+  FileDecimals decimals;
+};
+
+/// Reads a partition from its chunks(). Throws Error(kInvalidInput), naming the file and line,
+/// or Error(kCancelled) after a stop request.
+[[nodiscard]] PartitionRows read_partition(const Partition& partition,
+                                           const table::ReadOptions& options,
+                                           std::span<const Blob> chunks,
+                                           const std::stop_token& stop = {});
+
+/// Keeps the first diagnostic of each code and column, and adds the number of the others to it.
+[[nodiscard]] Diagnostics condense(const Diagnostics& of_partitions);
+
+}  // namespace gradmill::pipeline

@@ -1,0 +1,369 @@
+#include "pipeline/submission.h"
+
+#include <algorithm>
+#include <filesystem>
+
+#include "base/mapped_file.h"
+#include "base/processors.h"
+#include "base/spilled_bytes.h"
+#include "pipeline/embed/head_training.h"
+#include "pipeline/options/option_scope.h"
+#include "pipeline/read/idx_images.h"
+#include "pipeline/vision/cnn_job.h"
+#include "pipeline/vision/cnn_recipe.h"
+#include "pipeline/workflow/partitioned_training.h"
+#include "table/read/array_table.h"
+#include "table/read/formats/file_format.h"
+#include "table/read/partitions.h"
+#include "table/read/read_table.h"
+#include "table/table_codec.h"
+
+namespace gradmill::pipeline {
+namespace {
+
+/// Holds the intermediate state of create_training_job().
+class JobCreator {
+ public:
+  JobCreator(const TrainingOptions& options, const Resolvers& resolvers)
+      : options_(options), resolvers_(resolvers) {
+    manifest_.limits = resolvers.limits;
+    manifest_.limits.slots = options.slots;
+    manifest_.partition_bytes = resolvers.partition_bytes;
+  }
+
+  std::optional<table::Schema> describe(DataPaths paths) {
+    const FileSystemOf files_of = open_paths(paths);
+    const std::optional<ImageSet> images = find_images(paths, files_of);
+    if (!images) {
+      return std::nullopt;
+    }
+    check_image_set(*images, options_);
+    return describe_images(*images);
+  }
+
+  TrainingJob operator()(DataPaths paths) {
+    const FileSystemOf files_of = open_paths(paths);
+    if (std::optional<ImageSet> images = find_images(paths, files_of)) {
+      return (*this)(*std::move(images));
+    }
+    manifest_.files = find_data_files(paths, files_of);
+    require_table_options();
+    resolvers_.check_files(manifest_.files);
+    if (stored_.empty()) {
+      return plan_local_files();
+    }
+    add_files(manifest_.files.training, files_of);
+    add_files(manifest_.files.validation, files_of);
+    if (!options_.backbone.empty()) {
+      add_backbone(resolvers_.backbone(options_.backbone), InputKind::kText);
+    }
+    return source_job();
+  }
+
+  TrainingJob operator()(DataSet data) {
+    require_table_options();
+    if (options_.backbone.empty()) {
+      return plan_and_encode(std::move(data), options_);
+    }
+    add_backbone(resolvers_.backbone(options_.backbone), InputKind::kText);
+    if (resolvers_.stored_file && !options_.columns.ignored.empty()) {
+      erase_ignored_columns(data);
+    }
+    manifest_.files = data.files;
+    manifest_.has_appended_weights = data.has_appended_weights;
+    if (data.validation) {
+      manifest_.parsed_validation = add_table(*data.validation);
+    }
+    manifest_.parsed_training = add_table(data.training);
+    return source_job();
+  }
+
+  TrainingJob operator()(ImageSet images) {
+    check_image_set(images, options_);
+    if (options_.trains_image_network()) {
+      add_network(images);
+    } else {
+      add_backbone(resolvers_.backbone(options_.backbone.empty() ? default_image_backbone()
+                                                                 : options_.backbone),
+                   InputKind::kImage);
+    }
+    for (ItemSet* const part : {&images.training, &images.validation}) {
+      manifest_.unlabelled_images +=
+          std::erase_if(*part, [](const Item& image) { return image.label.empty(); });
+    }
+    std::ranges::transform(
+        images.warnings, std::back_inserter(manifest_.warnings), encode_diagnostic);
+    manifest_.files.ignored = std::move(images.ignored_files);
+    manifest_.training_images = images.training.size();
+    ItemSet all = std::move(images.training);
+    std::ranges::move(images.validation, std::back_inserter(all));
+
+    ItemSet local = all;
+    std::erase_if(local, [&](const Item& image) { return stored_.contains(image.name); });
+    const PackedItems packed = pack_items(local);
+    job_.deferred_blobs = packed.load;
+    auto next_local = packed.contents.begin();
+    for (const Item& image : all) {
+      manifest_.images.push_back(
+          {image.name,
+           image.label,
+           stored_.contains(image.name) ? stored_.at(image.name) : *next_local++});
+    }
+    return source_job();
+  }
+
+ private:
+  [[nodiscard]] std::optional<ImageSet> find_images(const DataPaths& paths,
+                                                    const FileSystemOf& files_of) const {
+    std::optional<ImageSet> images =
+        find_image_set(paths, !options_.columns.label.empty(), files_of);
+    // Without these options, an IDX file is a table of pixels.
+    if (!images && (options_.trains_image_network() || !options_.backbone.empty())) {
+      return find_idx_images(paths, files_of);
+    }
+    return images;
+  }
+
+  [[nodiscard]] bool is_stored(const std::string& path) const {
+    return resolvers_.stored_file && path.starts_with(kStoreScheme);
+  }
+
+  /// Calls open_if_stored() for each path. This object must outlive the result.
+  FileSystemOf open_paths(DataPaths& paths) {
+    for (std::string& path : paths.training) {
+      open_if_stored(path);
+    }
+    open_if_stored(paths.validation);
+    const auto load = [this](const BlobRef& ref) {
+      if (last_chunk_.ref != ref) {
+        last_chunk_ = resolvers_.stored_blob(ref);
+      }
+      return last_chunk_;
+    };
+    const auto stored = std::make_shared<BlobFiles>(stored_, load, resolvers_.limits.table_bytes);
+    return [this, stored](const std::string& path) -> const table::FileSystem& {
+      return is_stored(path) ? static_cast<const table::FileSystem&>(*stored)
+                             : table::local_files();
+    };
+  }
+
+  /// Pins the versions of the files at a stored path, and makes the path canonical.
+  void open_if_stored(std::string& path) {
+    if (!is_stored(path)) {
+      return;
+    }
+    for (auto& [name, file] : open_stored_path(path, resolvers_)) {
+      versions_[name] = file.version;
+      stored_[name] = std::move(file.content);
+    }
+    if (stored_.contains(path) && path.find("idx3") != std::string::npos &&
+        !table::label_file_paths(path).empty()) {
+      open_label_file(path);
+    }
+  }
+
+  /// Pins the newest label file of a stored IDX file, at the path where the readers look for it.
+  void open_label_file(const std::string& path) {
+    for (const std::string& name : table::label_file_paths(versions_.at(path).name)) {
+      try {
+        StoredFile file = resolvers_.stored_file({name, 0});
+        const std::string expected = table::label_file_paths(path).at(0);
+        versions_[expected] = file.version;
+        stored_[expected] = std::move(file.content);
+        return;
+      } catch (const Error& error) {
+        if (error.code() != ErrorCode::kNotFound) {
+          throw;
+        }
+      }
+    }
+  }
+
+  /// Runs the stages of a large local table on the threads of this process.
+  [[nodiscard]] TrainingJob plan_local_files() {
+    LocalStageRunner runner(resolvers_.threads > 0 ? resolvers_.threads : usable_processors(),
+                            options_.stop);
+    Manifest local = manifest_;
+    for (const auto* const paths : {&local.files.training, &local.files.validation}) {
+      for (const std::string& path : *paths) {
+        if (path != "-" && table::local_files().is_regular_file(path)) {
+          local.contents[path] = runner.add_file(path);
+        }
+      }
+    }
+    return plan_and_encode_partitions(local, options_, runner, [this] {
+      return (*this)(read_data_set(manifest_.files, options_.reading));
+    });
+  }
+
+  BlobRef add_blob(const SharedBytes& bytes) {
+    return job_.blobs.emplace_back(Blob{{sha256(*bytes), bytes->size()}, bytes}).ref;
+  }
+
+  BlobRef add_table(const table::Table& rows) {
+    return add_blob(share_or_spill(table::encode_table(rows)));
+  }
+
+  void add_file(const std::string& path) {
+    if (manifest_.contents.contains(path)) {
+      return;
+    }
+    FileContent& content = manifest_.contents[path];
+    if (is_stored(path)) {
+      content = stored_.at(path);
+      job_.inputs.push_back(versions_.at(path));
+      return;
+    }
+    // Only the header of the first training file says which columns an option means.
+    require_input(options_.columns.ignored.empty(),
+                  path + ": to ignore columns, the tables must be all stored or all local");
+    table::ByteInput input(path);
+    for (std::string chunk; input.read(chunk) || !chunk.empty();) {
+      while (chunk.size() < kFileChunkBytesMax && input.read(chunk)) {
+      }
+      const BlobRef ref = add_blob(share_or_spill(std::exchange(chunk, {})));
+      content.push_back({ref, 0, ref.bytes});
+    }
+  }
+
+  void add_files(const std::vector<std::string>& paths, const FileSystemOf& files_of) {
+    for (const std::string& path : paths) {
+      add_file(path);
+      if (const std::optional<std::string> labels = table::find_label_file(path, files_of(path));
+          labels && !table::has_table_extension(path)) {
+        add_file(*labels);
+      }
+    }
+  }
+
+  /// A path such as patient=Smith/1.csv may hold a value of an ignored column.
+  static void hide_directories(std::vector<std::string>& paths, Diagnostics& notes) {
+    for (std::string& path : paths) {
+      if (table::partition_directories(path).empty()) {
+        continue;
+      }
+      const std::string name = std::filesystem::path(path).filename();
+      for (Diagnostic& note : notes) {
+        if (const std::size_t at = note.message.find(path); at != std::string::npos) {
+          note.message.replace(at, path.size(), name);
+        }
+      }
+      path = name;
+    }
+  }
+
+  void erase_ignored_columns(DataSet& data) {
+    const JobPreview preview = preview_training_job(data, options_, plan_.backbone_info.embedding);
+    manifest_.validation_rows = preview.table.validation_rows;
+    if (data.validation) {
+      table::erase_ignored_values(
+          *data.validation, data.training, preview.schema, options_.columns);
+    }
+    table::erase_ignored_values(data.training, data.training, preview.schema, options_.columns);
+    hide_directories(data.files.training, data.training.notes);
+    if (data.validation) {
+      hide_directories(data.files.validation, data.validation->notes);
+    }
+    Diagnostics none;
+    hide_directories(data.files.ignored, none);
+  }
+
+  void require_table_options() const {
+    check_scope(options_.values, scope::kImages, !options_.trains_image_network());
+  }
+
+  /// Checks what can be checked before the images are read, cheapest first.
+  void add_network(const ImageSet& images) {
+    plan_.trains_network = true;
+    check_class_sizes(images);
+    check_fine_tunable(options_.backbone);
+    resolvers_.check_finetune();
+    if (!options_.fine_tune) {
+      static_cast<void>(cnn_config(options_, nullptr));
+      if (images.image_size > 0) {
+        const std::uint32_t side =
+            std::clamp(images.image_size, ml::kImageSizeMin, ml::kImageSizeMax);
+        plan_.options.try_emplace("image_size", std::to_string(side));
+      }
+    } else {
+      add_backbone(fine_tunable_backbone(), InputKind::kImage);
+    }
+  }
+
+  [[nodiscard]] Backbone fine_tunable_backbone() const {
+    Backbone backbone =
+        resolvers_.backbone(options_.backbone.empty() ? "resnet18" : options_.backbone);
+    const Blob& file = backbone.file;
+    const formats::ModelFile model = formats::decode_model(
+        (file.bytes != nullptr ? file : resolvers_.stored_blob(file.ref)).bytes, "the backbone");
+    static_cast<void>(cnn_config(options_, &model));
+    return backbone;
+  }
+
+  void add_backbone(const Backbone& backbone, InputKind input) {
+    check_backbone_input(backbone.info, input);
+    plan_.backbone = backbone.file.ref;
+    plan_.backbone_info = backbone.info;
+    if (backbone.file.bytes != nullptr) {
+      job_.blobs.push_back(backbone.file);
+    }
+  }
+
+  TrainingJob source_job() {
+    plan_.manifest = add_blob(share_bytes(manifest_.encode()));
+    job_.specification = {std::move(plan_), manifest_.blobs()};
+    return std::move(job_);
+  }
+
+  const TrainingOptions& options_;
+  const Resolvers& resolvers_;
+  FileContents stored_;                      // All stored files at the input's paths.
+  std::map<std::string, FileRef> versions_;  // Of these files.
+  Blob last_chunk_;                          // Consecutive small files share a chunk.
+  SourcePlan plan_ = {.options = options_.values};
+  Manifest manifest_;
+  TrainingJob job_;
+};
+
+}  // namespace
+
+TrainingJob create_training_job(TrainingInput input,
+                                const TrainingOptions& options,
+                                const Resolvers& resolvers) {
+  return std::visit(JobCreator(options, resolvers), std::move(input));
+}
+
+std::optional<table::Schema> describe_image_folders(DataPaths paths,
+                                                    const TrainingOptions& options,
+                                                    const Resolvers& resolvers) {
+  return JobCreator(options, resolvers).describe(std::move(paths));
+}
+
+std::map<std::string, StoredFile> open_stored_path(std::string& path, const Resolvers& resolvers) {
+  const std::string scheme(kStoreScheme);
+  const FileRef wanted = parse_file_ref(path.substr(0, path.find_last_not_of('/') + 1));
+  try {
+    if (!path.ends_with('/') || wanted.version != 0) {
+      const StoredFile file = resolvers.stored_file(wanted);
+      path = scheme + file.version.text();
+      return {{path, file}};
+    }
+  } catch (const Error& error) {
+    if (error.code() != ErrorCode::kNotFound || wanted.version != 0) {
+      throw;
+    }
+  }
+  path = scheme + wanted.name;
+  std::map<std::string, StoredFile> files;
+  for (const StoredFile& file : resolvers.stored_directory(wanted.name + '/')) {
+    files[scheme + file.version.name] = file;
+  }
+  if (files.empty()) {
+    throw Error(
+        ErrorCode::kNotFound,
+        "no such stored file or directory " + quoted_value(path, 200) + "; see gradmill file ls");
+  }
+  return files;
+}
+
+}  // namespace gradmill::pipeline

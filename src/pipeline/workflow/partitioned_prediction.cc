@@ -1,0 +1,381 @@
+#include "pipeline/workflow/partitioned_prediction.h"
+
+#include <algorithm>
+
+#include <fmt/core.h>
+
+#include "base/binary_codec.h"
+#include "job/prediction/prediction_kind.h"
+#include "pipeline/evaluate/evaluation.h"
+#include "pipeline/predict/prediction_writer.h"
+#include "pipeline/split/split.h"
+#include "protocol/file_name.h"
+#include "protocol/specification_check.h"
+#include "table/cell_text.h"
+#include "table/read/formats/parquet_footer.h"
+
+namespace gradmill::pipeline {
+
+/// All but the input.
+auto as_tuple(MaybeConst<PredictionSource> auto& source) {
+  return std::tie(source.reading,
+                  source.keep,
+                  source.top,
+                  source.interval,
+                  source.is_parquet,
+                  source.threshold);
+}
+
+namespace {
+
+using TypedColumns = std::vector<table::ParquetColumn>;
+
+/// Returns the position in `all` of each of `columns`, or all.size(). Equal names match in order.
+std::vector<std::size_t> positions_by_name(const TypedColumns& columns, const TypedColumns& all) {
+  std::vector<std::size_t> positions;
+  for (const table::ParquetColumn& column : columns) {
+    std::size_t at = 0;
+    while (at < all.size() &&
+           (all[at].name != column.name || std::ranges::count(positions, at) > 0)) {
+      ++at;
+    }
+    positions.push_back(at);
+  }
+  return positions;
+}
+
+/// The attachments are the partition's chunks, followed by the model file.
+struct PredictRequest {
+  PredictionSource options;
+  bool labelled = false;
+  Partition partition{};
+  bool imputes_all = false;  ///< See table_part_input().
+};
+
+/// Describes predicted rows. In a task's output, they follow it as CSV.
+struct PredictedRows {
+  std::uint64_t rows = 0;
+  std::uint64_t labelled = 0;
+  std::uint64_t misclassified = 0;
+  std::uint64_t errors = 0;
+  std::string first_error;
+  TypedColumns columns;  ///< They end with `error` only if there are errors.
+  Diagnostics warnings;
+  FileDecimals decimals;
+
+  void append(const PredictedRows& next, const std::string& path) {
+    const auto common = [](const PredictedRows& part) {
+      return std::span(part.columns).first(part.columns.size() - (part.errors > 0 ? 1 : 0));
+    };
+    const auto name = &table::ParquetColumn::name;
+    BinaryReader::require(next.errors == 0 || !next.columns.empty());
+    require_input(rows == 0 || next.rows == 0 ||
+                      std::ranges::is_permutation(common(*this), common(next), {}, name, name),
+                  path + ": its passed-through columns differ from those of the preceding files");
+    const std::size_t known = columns.size();
+    const std::vector<std::size_t> positions = positions_by_name(next.columns, columns);
+    for (std::size_t k = 0; k < positions.size(); ++k) {
+      if (positions[k] < known) {
+        columns[positions[k]].types &= next.columns[k].types;
+      } else {
+        columns.push_back(next.columns[k]);
+      }
+    }
+    first_error = errors == 0 ? next.first_error : first_error;
+    rows += next.rows;
+    labelled += next.labelled;
+    misclassified += next.misclassified;
+    errors += next.errors;
+    std::ranges::copy(next.warnings, std::back_inserter(warnings));
+    merge_decimals(decimals, next.decimals);
+  }
+};
+
+auto as_tuple(MaybeConst<PredictRequest> auto& request) {
+  return std::tie(request.options, request.labelled, request.partition, request.imputes_all);
+}
+auto as_tuple(MaybeConst<PredictedRows> auto& part) {
+  return std::tie(part.rows,
+                  part.labelled,
+                  part.misclassified,
+                  part.errors,
+                  part.first_error,
+                  part.columns,
+                  part.warnings,
+                  part.decimals);
+}
+
+void count_misclassified(const PredictionInput& input,
+                         const model::Signature& signature,
+                         const PredictionsView& predictions,
+                         PredictedRows& part) {
+  const model::Rows rows = signature.labelled_rows(input.table);
+  const std::vector<std::uint16_t> labels = signature.ground_truth(input.table, rows).labels;
+  part.labelled = labels.size();
+  for (std::size_t n = 0; n < labels.size(); ++n) {
+    const std::optional<RowPrediction> prediction = predictions.at(rows[n]);
+    part.misclassified += prediction && prediction->index == labels[n] ? 0U : 1U;
+  }
+  std::ranges::move(ground_truth(input, signature).warnings, std::back_inserter(part.warnings));
+}
+
+std::string predict_stage(const job::StageInput& task) {
+  const auto [options, labelled, partition, imputes_all] =
+      decode_binary<PredictRequest>(task.request);
+  BinaryReader::require(!task.attachments.empty());
+  const formats::ModelFile file = formats::decode_model(task.attachments.back().bytes, "the model");
+  const auto loaded = model::load_model(file, "the model", model::Probabilities::kAsServed);
+  const model::Signature& signature = loaded->signature();
+  PartitionRows rows = read_partition(partition,
+                                      input_read_options(signature, options.reading, options.keep),
+                                      task.attachments,
+                                      task.stop);
+  PredictedRows part;
+  part.rows = rows.table.rows();
+  part.decimals = rows.decimals;
+  if (part.rows == 0) {
+    return encode_binary(part);
+  }
+  const std::string name = "the partition from " + rows.origins.describe(0);
+  const PredictionInput input =
+      table_part_input(signature, std::move(rows.table), name, options.keep, imputes_all);
+  const auto used = signature.used_columns();
+  for (const table::Column& column : input.table.columns) {
+    if (used.contains(column.name)) {
+      add_column_decimals(part.decimals, column, rows.origins);
+    }
+  }
+  Predictions predicted = predict_range(*loaded, input, 0, input.rows(), {task.threads, task.stop});
+  if (options.threshold) {
+    BinaryReader::require(options.threshold->label < loaded->layout().probabilities);
+    options.threshold->apply(predicted, loaded->layout());
+  }
+  const PredictionsView predictions = predicted.view(loaded->layout());
+  part.warnings = input.warnings;
+  if (labelled) {
+    count_misclassified(input, signature, predictions, part);
+  }
+  for (Diagnostic& warning : part.warnings) {
+    warning = rows.origins.locate(warning);
+    warning.message.insert(0, name + ": ");
+  }
+  for (std::size_t row = 0; row < part.rows; ++row) {
+    if (const std::optional<RowError> error = predictions.error_at(row);
+        error && ++part.errors == 1) {
+      part.first_error = rows.origins.describe(row) + ": " + input.details.error(row, *error);
+    }
+  }
+  OutputOptions output = {
+      .format = options.is_parquet ? OutputFormat::kParquet : OutputFormat::kCsv,
+      .top = options.top,
+      .details = input.details,
+      .is_part = true};
+  if (options.interval) {
+    output.intervals.emplace(file, *options.interval);
+  }
+  const OutputNames names(
+      {.model = {}, .file = {}, .labels = signature.labels, .layout = loaded->layout()},
+      signature.encoder.header());
+  std::string csv;
+  PredictionWriter writer(names, std::move(output), [&](std::string_view bytes) { csv += bytes; });
+  writer.write(predictions);
+  writer.finish();
+  part.columns = writer.columns();
+  return encode_binary(part) + csv;
+}
+
+/// Returns the CSV rows of predict_stage() in the order of `columns`, with an empty error if only
+/// other parts have that column.
+std::string rows_with_columns(const Blob& predicted, const TypedColumns& columns) {
+  BinaryReader reader{stage_result(predicted)};
+  const TypedColumns own = reader.next<PredictedRows>().columns;
+  const std::vector<std::size_t> positions = positions_by_name(columns, own);
+  const std::string_view rows = reader.rest;
+  if (own.size() == columns.size() && std::ranges::is_sorted(positions)) {
+    return std::string(rows);
+  }
+  std::string csv;
+  std::vector<std::string_view> fields;
+  bool is_quoted = false;
+  for (std::size_t begin = 0, at = 0; at < rows.size(); ++at) {
+    is_quoted = is_quoted != (rows[at] == '"');
+    if (is_quoted || (rows[at] != ',' && rows[at] != '\n')) {
+      continue;
+    }
+    fields.push_back(rows.substr(begin, at - begin));
+    begin = at + 1;
+    if (rows[at] == '\n') {
+      fields.resize(own.size() + 1);
+      for (std::size_t k = 0; k < positions.size(); ++k) {
+        csv.append(fields[positions[k]]) += k + 1 < positions.size() ? ',' : '\n';
+      }
+      fields.clear();
+    }
+  }
+  return csv;
+}
+
+/// Converts its attachment, once the types that fit all partitions are known.
+std::string write_parquet_stage(const job::StageInput& task) {
+  const auto columns = decode_binary<TypedColumns>(task.request);
+  BinaryReader::require(task.attachments.size() == 1);
+  table::ParquetWriter writer;
+  writer.append_csv(rows_with_columns(task.attachments.front(), columns));
+  std::string file;
+  writer.finish(columns, [&](std::string_view bytes) { file += bytes; });
+  return file;
+}
+
+/// Concatenates the outputs of the last tasks.
+void join_output(const std::vector<BlobRef>& parts,
+                 const TypedColumns& columns,
+                 bool is_parquet,
+                 StageRunner& runner,
+                 const PredictionWriter::Sink& write) {
+  if (is_parquet) {
+    std::vector<Blob> loaded;
+    std::vector<std::string_view> files;
+    std::ranges::transform(parts, std::back_inserter(loaded), runner.loader());
+    std::ranges::transform(loaded, std::back_inserter(files), stage_result);
+    table::concatenate_parquet(files, write);
+  } else {
+    for (const table::ParquetColumn& column : columns) {
+      write(table::csv_field(table::escape_for_spreadsheet(column.name)) +
+            (&column == &columns.back() ? '\n' : ','));
+    }
+    for (const BlobRef& part : parts) {
+      write(rows_with_columns(runner.load(part), columns));
+    }
+  }
+}
+
+StageCall predict_call(PredictRequest request, const Partition& partition, const BlobRef& model) {
+  request.partition = partition;
+  StageCall call = {job::stage_input("predict", encode_binary(request), partition.chunks()),
+                    partition.rows()};
+  call.input.attachments.push_back({model, nullptr});
+  return call;
+}
+
+/// Invalid values are imputed if they fill at most a quarter of a column. Predicts the `parts`
+/// again that exceed this limit, unless the whole table does.
+void impute_runs_of_invalid_values(PredictRequest request,
+                                   std::span<const Partition> partitions,
+                                   const BlobRef& model,
+                                   std::vector<BlobRef>& parts,
+                                   StageRunner& runner) {
+  request.imputes_all = true;
+  std::uint64_t rows = 0;
+  std::uint64_t errors = 0;
+  std::vector<std::size_t> repeated;
+  std::vector<StageCall> calls;
+  for (std::size_t n = 0; n < parts.size(); ++n) {
+    const auto part = decode_binary<PredictedRows>(stage_result(runner.load(parts[n])));
+    rows += part.rows;
+    errors += part.errors;
+    if (4 * part.errors > part.rows) {
+      repeated.push_back(n);
+      calls.push_back(predict_call(request, partitions[n], model));
+    }
+  }
+  if (!calls.empty() && 4 * errors <= rows) {
+    const std::vector<BlobRef> outputs = runner.run(std::move(calls));
+    for (std::size_t n = 0; n < outputs.size(); ++n) {
+      parts[repeated[n]] = outputs[n];
+    }
+  }
+}
+
+}  // namespace
+
+std::string PredictionSource::encode() const { return encode_binary(*this) + input.encode(); }
+
+PredictionSource PredictionSource::decode(std::string_view bytes) {
+  BinaryReader reader{bytes};
+  auto source = reader.next<PredictionSource>();
+  source.reading.format.check();
+  source.input = Manifest::decode(reader.rest);
+  BinaryReader::require(source.input.images.empty());
+  return source;
+}
+
+PredictionJob make_partitioned_prediction_job(const PredictionSource& source, PredictionPlan plan) {
+  const Blob encoded = make_blob(source.encode());
+  plan.source = encoded.ref;
+  plan.batch_rows = 1;  // The workflow reports the size of its partitions instead.
+  PredictionJob job = {{std::move(plan), source.input.blobs()}, {encoded}, {}};
+  check_specification(job.specification);
+  return job;
+}
+
+void register_prediction_stages() {
+  job::register_stage("predict", reporting_errors<predict_stage>);
+  job::register_stage("write_parquet", reporting_errors<write_parquet_stage>);
+}
+
+void predict_partitions(const PredictionPlan& plan, StageRunner& runner, job::WorkflowStep& step) {
+  const PredictRequest request = {PredictionSource::decode(*runner.load(plan.source.value()).bytes),
+                                  plan.labelled};
+  const PredictionSource& source = request.options;
+  const auto signature = model::Signature::of(
+      formats::decode_model(runner.load(plan.model.file).bytes, "the model"), "the model");
+  const std::optional<PartitionedTable> split =
+      split_files(source.input.files.training,
+                  source.input,
+                  input_read_options(signature, source.reading, source.keep),
+                  0,
+                  runner);
+  if (!split) {
+    throw invalid_input("the input files must be all CSV or all Parquet");
+  }
+  std::vector<StageCall> calls;
+  for (const Partition& partition : split->partitions) {
+    calls.push_back(predict_call(request, partition, plan.model.file));
+  }
+  job::Summary& summary = step.commit.summary;
+  summary.rows = split->rows;
+  summary.unlabelled = split->rows;  // The accuracy is unknown until all tasks have finished.
+  summary.batch_rows = static_cast<std::uint32_t>(split->rows / calls.size());
+  step.counts_rows = true;
+  std::vector<BlobRef> parts = runner.run(std::exchange(calls, {}));
+  step.counts_rows = false;
+  impute_runs_of_invalid_values(request, split->partitions, plan.model.file, parts, runner);
+
+  PredictedRows all;
+  all.warnings = split->notes;
+  for (std::size_t n = 0; n < parts.size(); ++n) {
+    all.append(decode_binary<PredictedRows>(stage_result(runner.load(parts[n]))),
+               split->partitions[n].ranges.front().path);
+  }
+  require_input(all.errors == 0 || all.errors < all.rows, "no row is usable: " + all.first_error);
+  summary.rows = summary.rows_done = all.rows;
+  summary.misclassified = all.misclassified;
+  summary.unlabelled = all.rows - all.labelled;
+  if (source.is_parquet) {
+    for (const BlobRef& part : parts) {
+      calls.push_back(
+          {job::stage_input("write_parquet", encode_binary(all.columns), {{part, nullptr}})});
+    }
+    parts = runner.run(std::move(calls));
+  }
+  step.commit.outputs[job::kFileOutput] = make_blob(runner.once([&] {
+    const auto keep = [&](std::string chunk) { return runner.keep(std::move(chunk)); };
+    const auto join = [&](const PredictionWriter::Sink& write) {
+      join_output(parts, all.columns, source.is_parquet, runner, write);
+    };
+    PredictionFile file = {
+        write_chunks(keep, join), source.is_parquet, all.errors, condense(all.warnings)};
+    if (all.errors > 0) {
+      file.warnings.push_back(
+          {.code = "unusable_rows",
+           .message = fmt::format("rows without a prediction: {} of {}, first at {}",
+                                  all.errors,
+                                  all.rows,
+                                  all.first_error)});
+    }
+    return file.encode();
+  }));
+  step.outcome = job::prediction_outcome(plan, summary);
+}
+
+}  // namespace gradmill::pipeline

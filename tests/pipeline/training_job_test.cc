@@ -1,0 +1,401 @@
+#include <algorithm>
+#include <cmath>
+#include <cstddef>
+#include <random>
+#include <string>
+#include <vector>
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "base/diagnostic_texts.h"
+#include "base/error.h"
+#include "model/formats/shard_blob.h"
+#include "model/signature.h"
+#include "pipeline/plan/learners.h"
+#include "pipeline/plan/recipe.h"
+#include "pipeline/plan/row_split.h"
+#include "pipeline/test_tables.h"
+#include "table/peak_memory.h"
+
+namespace gradmill::pipeline {
+namespace {
+
+using testing::Contains;
+using testing::HasSubstr;
+using testing::ThrowsMessage;
+
+std::vector<BlobRef> blobs_of(const std::vector<std::string>& files,
+                              const TrainingOptions& options) {
+  return job_of(files, options).specification.blobs();
+}
+
+TEST(TrainingJob, IsIndependentOfDialectRowOrderFilesAndColumnNames) {
+  std::vector<std::string> rows = tree_rows(2500);
+  std::mt19937 random(1);
+  for (const TrainingOptions& options : {small_recipe(), small_rounds()}) {
+    const std::vector<BlobRef> expected = blobs_of({text_of(rows)}, options);
+    for (const char delimiter : {',', ';', '\t', '|'}) {
+      std::shuffle(rows.begin(), rows.end(), random);
+      std::vector<std::string> files(1 + random() % 11, delimiter == '|' ? "" : "z,b,a,c\r\n");
+      for (const std::string& row : rows) {
+        files[random() % files.size()] += row + "\r\n";
+      }
+      for (std::string& file : files) {
+        std::replace(file.begin(), file.end(), ',', delimiter);
+        std::replace(file.begin(), file.end(), '.', delimiter == ';' ? ',' : '.');
+      }
+      EXPECT_EQ(blobs_of(files, options), expected) << delimiter;
+    }
+  }
+}
+
+TEST(TrainingJob, RejectsATableWhoseEncodingExceedsTheLimit) {
+  TrainingOptions options = small_recipe();
+  options.feature_bytes_max = 100;
+  EXPECT_THAT([&] { return blobs_of({text_of(tree_rows(100))}, options); },
+              ThrowsMessage<Error>(HasSubstr("the encoded table needs")));
+}
+
+TEST(TrainingJob, CreatesEqualStratifiedShards) {
+  const TrainingJob job = job_of({text_of(tree_rows(4500))}, small_rounds());
+  ASSERT_EQ(job.specification.shards.size(), 3U);
+  ASSERT_EQ(job.blobs.size(), 4U);
+  for (const Blob& blob : job.blobs) {
+    const ml::Shard shard = formats::decode_shard(*blob.bytes);
+    EXPECT_EQ(shard.rows, &blob == &job.blobs.back() ? 900U : 1200U);
+    EXPECT_EQ(std::count(shard.labels.begin(), shard.labels.end(), 1), shard.rows / 3);
+  }
+}
+
+TEST(TrainingJob, ChecksValidationRowsWithoutFittingToThem) {
+  const std::vector<std::string> rows = tree_rows(60);
+  const TrainingJob job =
+      job_of({text_of(rows)}, small_recipe(), text_of({rows[0], "1e9,green,3,oak", "1,red,3,"}));
+  EXPECT_EQ(job.specification.shards, job_of({text_of(rows)}).specification.shards);
+  EXPECT_THAT(lines_for(job.schema.warnings),
+              Contains(HasSubstr("1 of 2 validation rows also occur in the training data")));
+  EXPECT_THAT(lines_for(job.schema.warnings),
+              Contains(HasSubstr("not seen in training: 1 of 2, e.g. row 2 with 'oak'")));
+  EXPECT_THAT(lines_for(job.schema.warnings),
+              Contains(HasSubstr("validation rows without a label: 1")));
+}
+
+TEST(TrainingJob, WarnsAboutDifferentlySpelledValidationValues) {
+  const TrainingJob job =
+      job_of({text_of(tree_rows(60))}, small_recipe(), text_of({"1,Rot,0,Elm", "20,Blau,4,Fir"}));
+  EXPECT_THAT(lines_for(job.schema.notes),
+              Contains(HasSubstr("'colour': 2 of 2 values were not seen in training, e.g. 'Rot'")));
+  EXPECT_THAT(train_locally(job, {}).quality_warning,
+              HasSubstr("no validation row has a label that the model knows"));
+}
+
+TEST(TrainingJob, DropsANonNumericTargetAndWarnsAboutAnOutlier) {
+  std::vector<std::string> rows = tree_rows(60);
+  rows.insert(rows.end(), {"1,red,unknown,elm", "600,red,100,elm"});
+  TrainingOptions options = small_recipe();
+  options.columns.label = "3";
+  const TrainingJob job = job_of({text_of(rows)}, options);
+  EXPECT_EQ(formats::view_shard(*job.blobs.front().bytes).rows, 61U);
+  EXPECT_THAT(lines_for(job.schema.warnings),
+              Contains(HasSubstr("1 of 62 rows with a missing or non-numeric")));
+  EXPECT_THAT(lines_for(job.schema.warnings), Contains(HasSubstr("has 100, an extreme outlier")));
+}
+
+TEST(TrainingJob, ShardsByFileForGdAndWarnsAboutClassSkew) {
+  std::vector<std::string> files(3);
+  std::size_t n = 0;
+  for (const std::string& row : tree_rows(90)) {
+    files[n++ % 3] += row + '\n';
+  }
+  TrainingOptions options;
+  options.rounds = options.rule.epochs = 1;
+  options.rule.learning_rate = 0.1;
+  const TrainingJob job = job_of(files, options);
+  EXPECT_EQ(job.specification.shards.size(), 3U);
+  EXPECT_FALSE(job.specification.rounds()->keep_best);
+  EXPECT_THAT(lines_for(job.schema.warnings),
+              Contains(HasSubstr("class distribution differs between shards")));
+}
+
+TEST(TrainingJob, RejectsUnusableData) {
+  EXPECT_THAT([] { job_of({"x,y\n1.5,a\n2,a\n7,a\n4,a\n"}); },
+              ThrowsMessage<Error>(HasSubstr("all 4 rows have the label 'a'")));
+  EXPECT_THAT([] { job_of({"x,y\n1.5,a\n2,b\n7,c\n4,d\n"}); },
+              ThrowsMessage<Error>(HasSubstr("too many")));
+  EXPECT_THAT([] { job_of({"x,y\n1.5,0.5\n2,1\n"}); },
+              ThrowsMessage<Error>(HasSubstr("at least 4")));
+  EXPECT_THAT([] { job_of({"x,y\n1.5,0.5\n2,1e160\n7,2\n4,3\n"}); },
+              ThrowsMessage<Error>(HasSubstr("rescale the targets")));
+}
+
+TEST(TrainingJob, EncodedRowsDecodeToTheOriginalValues) {
+  const table::Table table = table::table_of(text_of(tree_rows(60)));
+  const TrainingJob job = job_of({text_of(tree_rows(60))});
+  const TableOrigin& origin = job.specification.training().table;
+  const model::Signature signature = {table::Encoder::from_text(origin.encoder), origin.labels};
+  const ml::Shard shard = signature.shard(table, model::rows_from(0, 60));
+  const table::Table again = signature.decode_shards({&shard, 1});
+  EXPECT_EQ(table::column_strings(again, 1), table::column_strings(table, 1));
+  EXPECT_EQ(table::column_strings(again, 3), table::column_strings(table, 3));
+  for (std::size_t row = 0; row < 60; ++row) {
+    EXPECT_THAT(again.columns[0].cells[row].number(),
+                testing::NanSensitiveDoubleNear(table.columns[0].cells[row].number(), 1e-5));
+  }
+}
+
+TEST(TrainingJob, NeverHoldsTwoCopiesOfTheData) {
+  constexpr std::size_t kFeatures = 80;  // Rows of this width need no padding in the kernels.
+  const std::size_t rows = table::uses_glibc_allocator() ? 100'000 : 3000;
+  std::mt19937 random(1);
+  std::string text;
+  for (std::size_t row = 0; row < rows; ++row) {
+    for (std::size_t n = 0; n < kFeatures; ++n) {
+      text += std::to_string(random() % 1'000'000) + ',';
+    }
+    text += row % 2 == 0 ? "a\n" : "b\n";
+  }
+  const std::vector<std::string> files = {std::move(text)};
+  TrainingOptions options = small_rounds();
+  options.rule.epochs = 1;
+  options.rounds = 2;
+  const double peak = table::peak_memory_of(
+      [&] { EXPECT_EQ(train_locally(job_of(files, options)).file.members.size(), 1U); });
+  if (table::uses_glibc_allocator()) {
+    EXPECT_LT(peak, 1.7 * static_cast<double>(rows * kFeatures * sizeof(float)));
+  }
+}
+
+TEST(Recipe, ComparesCandidatesUnlessTheTableIsTinyOrTheNetworkIsGiven) {
+  const auto candidates = [](int rows, const TrainingOptions& options) {
+    const TrainingJob job = job_of({text_of(tree_rows(rows))}, options);
+    return job.specification.ensemble()->portfolio.listed();
+  };
+  TrainingOptions automatic;
+  automatic.rule = default_recipe_rule();
+  EXPECT_EQ(candidates(600, automatic), 4U);
+  EXPECT_EQ(candidates(600, parse_training_options({{"search", "3"}})), 7U);
+  automatic.learners = {"mlp"};
+  EXPECT_EQ(candidates(600, automatic), 3U);
+  EXPECT_EQ(candidates(100, automatic), 1U);
+  EXPECT_EQ(candidates(600, small_recipe()), 1U);
+}
+
+TEST(Recipe, ReportsCandidatesBeyondTheParameterLimit) {
+  const TrainingJob job = job_of({text_of(tree_rows(100))}, small_recipe());
+  std::vector<ml::LearnerPtr> candidates(3, job.specification.learner());
+  EXPECT_TRUE(limit_parameters(candidates, 5).empty());
+  EXPECT_THAT(limit_parameters(candidates, 100'000'000).at(0).message,
+              testing::HasSubstr("only 1 of 3 candidates"));
+  EXPECT_EQ(candidates.size(), 1U);
+}
+
+TEST(Recipe, UsesTheLogLinkOnlyForNonNegativeTargetsWithALongTail) {
+  const auto output = [](double offset) {
+    std::string text = "x,y\n";
+    for (int n = 0; n < 100; ++n) {
+      text += std::to_string(n % 7) + ',' + std::to_string(offset + std::exp(n / 12.0)) + '\n';
+    }
+    return first_candidate(job_of({text})).output;
+  };
+  EXPECT_EQ(output(0).link, ml::Link::kGamma);
+  EXPECT_EQ(output(100).link, ml::Link::kLog);
+  EXPECT_EQ(output(1e6), ml::OutputTransform{.lowest = 0});
+  EXPECT_EQ(output(-5), ml::OutputTransform{});
+}
+
+TEST(Recipe, KeepsThePoissonLossForSmallCounts) {
+  std::string text = "x,y\n";
+  for (int n = 0; n < 400; ++n) {
+    text += std::to_string(n % 7) + ',' + std::to_string(std::lround(std::exp(n / 60.0))) + '\n';
+  }
+  const TrainingJob job = job_of({text}, parse_training_options({{"task", "regression"}}));
+  EXPECT_EQ(first_candidate(job).output.link, ml::Link::kLog);
+}
+
+TEST(TrainingJob, DropsATotalsRowWithAWarning) {
+  std::string text = "x,tip\n";
+  for (int n = 1; n <= 40; ++n) {
+    text += std::to_string(n % 7) + ',' + std::to_string(n) + ".5\n";
+  }
+  const TrainingJob job = job_of({text + "120,840\n"});
+  EXPECT_EQ(job.specification.shards, job_of({text}).specification.shards);
+  EXPECT_THAT(lines_for(job.schema.warnings),
+              testing::Contains(testing::HasSubstr("840, the sum")));
+  EXPECT_NE(job_of({text + "120,850\n"}).specification.shards, job.specification.shards);
+}
+
+/// Generates a regression table with feature x, sample weight w and a nearly linear target y.
+std::string linear_regression_csv(int rows, double first) {
+  std::string text = "x,w,y\n";
+  for (int n = 0; n < rows; ++n) {
+    text += std::to_string(first + n) + ',' + std::to_string(1 + n % 3) + ',' +
+            std::to_string(n * 0.3 + n % 2) + '\n';
+  }
+  return text;
+}
+
+TEST(TrainingJob, ExcludesOutliersFromRegressionValidation) {
+  const std::string training = linear_regression_csv(60, 0.5);
+  const std::string clean = linear_regression_csv(20, 0.25);
+  const TrainingJob expected = job_of({training}, small_rounds(), clean);
+  for (const std::string odd : {"1,1,-3.4028235e38\n", "1,1,-999\n", "9.96921e36,1,1\n"}) {
+    const TrainingJob job = job_of({training}, small_rounds(), clean + odd);
+    EXPECT_EQ(job.specification.blobs(), expected.specification.blobs()) << odd;
+    EXPECT_THAT(lines_for(job.schema.warnings),
+                Contains(HasSubstr("in row 21; these rows are excluded")));
+  }
+  EXPECT_THAT(
+      lines_for(job_of({training}, small_rounds(), linear_regression_csv(20, 1e6)).schema.warnings),
+      Contains(
+          HasSubstr("20 of 20, e.g. column 'x' has 1000000 in row 1; check that the units match")));
+}
+
+TEST(TrainingJob, ExcludesAnOverflowingTargetUnlessValidationSkipsIt) {
+  const std::string training = linear_regression_csv(60, 0.5);
+  const std::string clean = linear_regression_csv(20, 0.25);
+  std::vector<TrainingOptions> all = {small_recipe(), small_rounds(), small_rounds()};
+  all[1].rule.precision = ml::Precision::kDouble;
+  all[2].metric = "mae";
+  for (const TrainingOptions& options : all) {
+    EXPECT_EQ(job_of({training}, options, clean + "1,1,1e60\n").specification.blobs(),
+              job_of({training}, options, clean).specification.blobs());
+  }
+  EXPECT_THAT(lines_for(job_of({training}, small_rounds(), clean + "1,1,1e60\n").schema.warnings),
+              Contains(HasSubstr("in row 21; these rows are excluded")));
+  // This target fits in a float after standardization.
+  EXPECT_EQ(job_of({training}, small_rounds(), clean + "1,1,2e39\n").specification.blobs(),
+            job_of({training}, small_rounds(), clean).specification.blobs());
+}
+
+TEST(TrainingJob, IsNamedAfterItsFileUnlessReadFromAStream) {
+  EXPECT_EQ(default_model_name("/dev/shm/fruit.csv.gz"), "fruit");
+  for (const char* const path :
+       {"store:fruit/train/", "store:a/fruit/train", "store:fruit.csv@2"}) {
+    EXPECT_EQ(default_model_name(path), "fruit") << path;
+  }
+  EXPECT_EQ(default_model_name("store:train/"), "train");
+  EXPECT_EQ(default_model_name("store:fruit.v2/"), "fruit.v2");
+  EXPECT_EQ(default_model_name("fruit/train.csv"), "train");
+  EXPECT_EQ(default_model_name("-a@b.csv"), "a_b");
+  for (const char* const stream : {"-", "/dev/stdin", "/dev/fd/63"}) {
+    EXPECT_EQ(default_model_name(stream), "model");
+  }
+}
+
+TEST(TrainingJob, ReportsTheLocationOfAnOutlier) {
+  const std::string clean = linear_regression_csv(60, 0.5);
+  TrainingOptions options = small_rounds();
+  options.columns.weight = "w";
+  const auto warnings = [&](const std::string& odd) {
+    return lines_for(
+        job_of({clean + odd}, options, linear_regression_csv(20, 0.25)).schema.warnings);
+  };
+  EXPECT_THAT(warnings("300,30,1\n"), testing::IsEmpty());
+  EXPECT_THAT(warnings("-1e30,1,1\n"),
+              Contains(HasSubstr("'x' has -1e+30 in row 61, an extreme outlier")));
+  EXPECT_THAT(warnings("999999,1,1\n-999999,1,1\n999998,1,1\n"),
+              Contains(HasSubstr("an extreme outlier")));
+  EXPECT_THAT(warnings("1,1,9999\n1,1,-9999\n"), Contains(HasSubstr("the label 'y' has")));
+  EXPECT_THAT(warnings("1,999999,1\n"),
+              Contains(HasSubstr("'w' has 999999 in row 61, more weight")));
+}
+
+TEST(TrainingJob, ReportsOutliersInLowCardinalityColumns) {
+  const auto warnings = [](int rows, const std::string& odd) {
+    std::string text = "flag,stars,y\n";
+    for (int n = 0; n < rows; ++n) {
+      text += std::to_string(n % 2) + ',' + std::to_string(1 + n % 5) + ',' +
+              std::to_string(n % 7 * 0.5) + '\n';
+    }
+    return lines_for(job_of({text + odd}, small_rounds()).schema.warnings);
+  };
+  const auto has_far_cell = Contains(HasSubstr("an extreme outlier"));
+  EXPECT_THAT(warnings(60, "-9999,1,1\n"),
+              Contains(HasSubstr("'flag' has -9999 in row 61, an extreme")));
+  EXPECT_THAT(warnings(60, "-9999,1,1\n9999,1,1\n"), has_far_cell);
+  EXPECT_THAT(warnings(60, "1,9998,1\n1,9999,1\n"), Contains(HasSubstr("'stars' has 9998")));
+  EXPECT_THAT(warnings(60, "1,1,-9999\n"),
+              Contains(HasSubstr("the label 'y' has -9999, an extreme")));
+  EXPECT_THAT(warnings(60, ""), testing::Not(has_far_cell));
+  EXPECT_THAT(warnings(60, "200,1,1\n300,1,1\n500,1,1\n"), testing::Not(has_far_cell))
+      << "these are most of its values";
+  std::string codes;
+  std::string level;
+  for (int n = 0; n < 10; ++n) {
+    codes += "-9999,1,1\n-9998,1,1\n";
+    level += "1000,1,1\n1000,2,1\n1000,3,1\n";
+  }
+  EXPECT_THAT(warnings(200, codes), Contains(HasSubstr("'flag' has -9998")));
+  EXPECT_THAT(warnings(60, level), testing::Not(has_far_cell)) << "a third of the rows have it";
+  EXPECT_THAT(warnings(15, "-9999,1,1\n"), testing::Not(has_far_cell)) << "too few rows to decide";
+}
+
+TEST(TrainingJob, WarnsAboutAValidationColumnInAnotherUnit) {
+  const std::string training = linear_regression_csv(200, 1000.500001);
+  EXPECT_THAT(
+      lines_for(job_of({training}, small_recipe(), linear_regression_csv(20, 1.25)).schema.notes),
+      Contains(HasSubstr("'x': 20 of 20 values, e.g. 1.25, are far outside the training range "
+                         "of 1000.5 to 1199.5;")));
+  EXPECT_THAT(
+      lines_for(job_of({training}, small_recipe(), linear_regression_csv(20, 1200.5)).schema.notes),
+      testing::Not(Contains(HasSubstr("outside"))));
+}
+
+TEST(TrainingJob, WarnsAboutAMisplacedLabelInAHeaderlessTable) {
+  std::string label_last;
+  std::string label_first;
+  for (int n = 0; n < 60; ++n) {
+    const std::string features = std::to_string(std::sin(n)) + ',' + std::to_string(std::cos(n));
+    label_last += features + ',' + std::to_string(n % 2) + '\n';
+    label_first += std::to_string(n % 2) + ',' + features + '\n';
+  }
+  EXPECT_THAT(lines_for(job_of({label_last}, small_recipe(), label_first).schema.notes),
+              Contains(HasSubstr("column '1' contains only class labels")));
+  EXPECT_THAT(lines_for(job_of({label_last}, small_recipe(), label_last).schema.notes),
+              testing::Not(Contains(HasSubstr("only class labels"))));
+}
+
+TEST(TrainingJob, RejectsASingleClassWithGradientDescent) {
+  TrainingOptions options;
+  options.rounds = options.rule.epochs = 1;
+  options.rule.learning_rate = 0.1;
+  std::string text;
+  for (int n = 0; n < 100; ++n) {
+    // The first column triggers an unrelated warning, which must not become the error.
+    text += std::to_string(n) + ',' + std::to_string(n % 7) + ",3\n";
+  }
+  EXPECT_THAT([&] { job_of({text}, options); }, ThrowsMessage<Error>(HasSubstr("--label")));
+  options.classes = 4;
+  EXPECT_NO_THROW(job_of({text}, options));
+}
+
+TEST(Recipe, ExplicitEpochsSetThePassesOverTablesOfAnySize) {
+  TrainingOptions options;
+  options.rule = default_recipe_rule();
+  ml::TrainingConfig expected = plan_for({1000, 150, 7}, options).networks.at(0);
+  options.rule.epochs = expected.epochs = 50;
+  options.given = {"epochs"};
+  EXPECT_EQ(plan_for({1000, 150, 7}, options).networks.at(0), expected);
+
+  constexpr std::size_t kRows = 1'000'000;
+  for (const Effort effort : {Effort::kAuto, Effort::kFast, Effort::kAccurate}) {
+    options.effort = effort;
+    EXPECT_EQ(plan_for({kRows, 150, 7}, options).networks.at(0).epochs, 50U);
+  }
+}
+
+TEST(GroundTruth, TellsInterleavedSpellingsOfOneNumberApart) {
+  std::string text = "x,y\n";
+  for (int n = 0; n < 60; ++n) {
+    text += std::to_string(std::sin(n)) + (n % 2 == 0 ? ",3.1\n" : ",3.10\n");
+  }
+  const TableOrigin origin = job_of({text}).specification.training().table;
+  const model::Signature signature = {table::Encoder::from_text(origin.encoder), origin.labels};
+  const table::Table rows = table::table_of("x,y\n0,3.10\n0,3.1\n0,7\n0,3.10\n0,7\n0,3.1\n");
+  EXPECT_THAT(signature.ground_truth(rows, model::rows_from(0, 6)).labels,
+              testing::ElementsAre(1, 0, 2, 1, 2, 0));
+}
+
+}  // namespace
+}  // namespace gradmill::pipeline
