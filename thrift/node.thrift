@@ -28,7 +28,6 @@ enum Operation {
   FIT_ROUND = 10,   // One shard's part of a round of a fit.
   PREDICT = 3,      // Predictions for a batch of rows.
   EMBED = 5,        // Like PREDICT, but returns the embeddings of the model's backbone.
-  EMBED_WHOLE = 6,  // Like EMBED, but images are not cropped.
   STAGE = 7,        // A named function of `weights`, which is its request, and the attachments.
 }
 
@@ -70,6 +69,7 @@ struct RunTaskRequest {
   12: Operation operation,           // What to compute.
   16: list<common.BlobRef> attachments,  // Further input blobs.
   17: string stage,                  // For STAGE: its name. `shard` is then ignored.
+  18: bool embeds_for_training,      // For EMBED: images are not cropped.
   13: optional common.BlobRef checkpoint,  // The checkpoint from which a fit resumes.
   14: optional binary checkpoint_data  // The checkpoint inline, if it is small.
 }

@@ -145,7 +145,7 @@ def test_grid_search_uses_all_nodes_and_reuses_uploaded_folds(deployment, backen
         estimator = AutoRegressor(cluster=f"127.0.0.1:{proxy.port}", **SMALL | {"epochs": 1})
         grid = {"learning_rate": [0.1, 0.01, 0.001, 0.0001]}
         GridSearchCV(estimator, grid, cv=2, n_jobs=4, refit=False).fit(features, features[:, 0])
-    # Each of the 8 fits needs a quarter of these bytes. The first 4 start at once, and may all upload.
+    # Each of 8 fits needs a quarter of these bytes. The first 4 start at once, and may all upload.
     assert features.nbytes / 2 < proxy.bytes_forwarded < 1.5 * features.nbytes
     assert all(node["tasks"] > 0 for node in Client(coordinator.address).nodes())
 

@@ -73,7 +73,7 @@ def assert_same_as_local(cluster, stored, local):
     assert remote["parameters_sha256"] == expected["parameters_sha256"]
     assert remote["table"]["columns"] == expected["table"]["columns"]
     assert remote["table"]["rows"] == ROWS
-    assert "read in partitions" in str(remote["table"])
+    assert "estimated from" in str(remote["table"])
     assert "region" in [column["name"] for column in remote["table"]["columns"]]
 
 

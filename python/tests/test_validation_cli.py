@@ -267,10 +267,16 @@ def test_rejects_invalid_validation_weights(tables):
 
 
 @pytest.mark.parametrize("options", [FAST, "--hidden 64 --rounds 50"])
-def test_copies_share_a_fold(tables, options):
-    noise = pd.DataFrame(np.random.default_rng(9).normal(size=(150, 20))).add_prefix("x")
-    tables.write("copies.csv", pd.concat([noise.assign(y=noise.index % 2)] * 4))
-    assert tables.json(f"train copies.csv {options}")["validation_error"] > 0.25
+def test_rows_that_do_not_repeat_get_their_own_score(tables, options):
+    noise = pd.DataFrame(np.random.default_rng(9).normal(size=(550, 20))).add_prefix("x")
+    rows = noise.assign(y=noise.index % 2)
+    tables.write("copies.csv", pd.concat([rows] + [rows[:50]] * 19))
+    metrics = tables.json(f"train copies.csv {options}")["metrics"]
+    assert metrics["accuracy"] > 0.75
+    assert metrics["unrepeated_accuracy"] < 0.65
+    text = tables.text(f"train copies.csv {options}")
+    assert "% of the rows have the same features as another row" in text
+    assert f"on {metrics['unrepeated_rows']:.0f} rows that do not repeat: accuracy" in text
 
 
 @pytest.mark.parametrize("values", [20, 120])

@@ -23,7 +23,7 @@ void append_sample_weights(const TrainOptions& options,
         "there are {} sample weights for {} rows", options.sample_weights.size(), data.rows()));
   }
   table::Column& column = data.columns.emplace_back();
-  column.name = "(sample weight)";
+  column.name = kAppendedWeightColumn;
   for (const double weight : options.sample_weights) {
     column.cells.push_back(numeric_cell(weight));
   }

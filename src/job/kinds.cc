@@ -6,7 +6,6 @@
 #include "job/ensemble/ensemble_kind.h"
 #include "job/prediction/prediction_kind.h"
 #include "job/rounds/rounds_kind.h"
-#include "job/workflow/preparation_kind.h"
 #include "job/workflow/workflow_kind.h"
 #include "ml/train_shard.h"
 #include "model/evaluation/validation_rows.h"
@@ -58,11 +57,7 @@ std::unique_ptr<Kind> make_kind(const Definition& definition,
                                 state);
       },
       [&](const EnsemblePlan&) { return make_ensemble_kind(definition, state, services.digests); },
-      [&](const SourcePlan&) {
-        return definition.specification->runs_backbone()
-                   ? make_preparation_kind(definition, state, services.preparer)
-                   : make_workflow_kind(definition, state, services.preparer);
-      },
+      [&](const SourcePlan&) { return make_workflow_kind(definition, state, services.preparer); },
       [&](const PredictionPlan& plan) {
         return plan.source ? make_workflow_kind(definition, state, services.preparer)
                            : make_prediction_kind(definition, state);

@@ -38,7 +38,15 @@ ModelEvaluation evaluate_results(const JobSpecification& specification,
              offsets > 0) {
     metrics["class_offsets"] = static_cast<double>(offsets);
   }
-
+  if (measured.unrepeated && measured.unrepeated->rows() > 0) {
+    metrics["unrepeated_rows"] = static_cast<double>(measured.unrepeated->rows());
+    for (const auto& [name, value] : measured.unrepeated->metrics()) {
+      if (name == "accuracy" || name == "log_loss" || name == "rmse" ||
+          name == specification.training().metric) {
+        metrics["unrepeated_" + name] = value;
+      }
+    }
+  }
   if (const auto backbone = evaluation::trained_backbone(specification, results)) {
     metrics.insert(backbone->scores.begin(), backbone->scores.end());
   }

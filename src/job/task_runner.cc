@@ -59,7 +59,7 @@ std::string run_inference(const TaskInput& input,
                           const TaskResources& resources,
                           const std::stop_token& stop) {
   require_input(input.batch.has_value(), "the prediction task has no rows");
-  const bool is_training = input.operation == Operation::kEmbedWhole;
+  const bool is_training = input.embeds_for_training;
   const ImageFit fit = is_training ? ImageFit::kWhole : ImageFit::kAsModel;
   const std::shared_ptr<const model::Model> loaded =
       input.operation == Operation::kPredict ? resources.model() : resources.model()->embedder(fit);

@@ -104,8 +104,7 @@ class Learner {
   [[nodiscard]] virtual MemberPtr member(std::string_view parameters,
                                          double inverse_temperature) const = 0;
 
-  /// Returns a copy that standardises with the exact `moments` of all rows, or null if this learner
-  /// keeps its own estimates.
+  /// Returns a copy that standardises with `moments`, or null if this learner does not take tables.
   [[nodiscard]] virtual LearnerPtr with_moments(const Standardization& /*moments*/) const {
     return nullptr;
   }

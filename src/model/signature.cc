@@ -62,13 +62,13 @@ std::optional<Diagnostic> mark_invalid_cells_missing(table::Column& column,
   Diagnostic warning = {.code = "invalid_values",
                         .column = column.name,
                         .message = fmt::format("column {}: {} of {} values are not valid {}, e.g. "
-                                               "{} in row {}; they are treated as missing",
+                                               "{} in {}; they are treated as missing",
                                                formats::in_quotes(column.name),
                                                count,
                                                column.cells.size(),
                                                number->date_format.empty() ? "numbers" : "dates",
                                                formats::in_quotes(column.format_cell(*first)),
-                                               first.row() + 1)};
+                                               column.row_name(first.row()))};
   std::vector<table::Cell> cells(column.cells.begin(), column.cells.end());
   std::replace_if(cells.begin(), cells.end(), is_invalid, table::Cell());
   column.cells = table::Cells(cells);
@@ -149,7 +149,7 @@ std::vector<std::uint16_t> classes_of(const table::Column& column,
         index.find(cell.is_number() ? std::string(formats::trimmed(column.original_text(row)))
                                     : column.format_cell(cell));
     if (!found && labels.size() >= ml::kUnitsMax) {
-      throw invalid_input(fmt::format("row {} has a label that the model does not know", row + 1));
+      throw invalid_input(column.row_name(row) + " has a label that the model does not know");
     }
     classes.push_back(static_cast<std::uint16_t>(found.value_or(labels.size())));
     if (seen.size() < ml::kUnitsMax) {  // Each row may have another unknown label.
@@ -162,8 +162,8 @@ std::vector<std::uint16_t> classes_of(const table::Column& column,
 double numeric_target(const table::Column& column, std::uint32_t row) {
   const table::Cell cell = column.cells[row];
   if (!cell.is_number()) {
-    throw invalid_input(fmt::format("row {}: the target {} is not a number",
-                                    row + 1,
+    throw invalid_input(fmt::format("{}: the target {} is not a number",
+                                    column.row_name(row),
                                     formats::in_quotes(column.format_cell(cell))));
   }
   return cell.number();
@@ -331,14 +331,9 @@ ml::Shard Signature::features(const table::Table& table,
   ml::Shard shard;
   shard.rows = static_cast<std::uint32_t>(rows.size());
   shard.features = static_cast<std::uint32_t>(encoder.features());
-  std::vector<float> values = encoder.encode(table, rows);
-  const auto is_byte = [](float value) {
-    return value >= 0 && value <= 255 && value == static_cast<float>(static_cast<int>(value));
-  };
-  if (!encoder.is_compact() && std::all_of(values.begin(), values.end(), is_byte)) {
-    shard.values = std::vector<std::uint8_t>(values.begin(), values.end());
-  } else {
-    shard.values = std::move(values);
+  shard.values = encoder.encode(table, rows);
+  if (!encoder.is_compact()) {
+    narrow_to_bytes(shard);
   }
   return shard;
 }
@@ -412,10 +407,10 @@ std::string Signature::unknown_labels(const table::Table& table,
   }
   const std::uint32_t row = rows[static_cast<std::size_t>(first - classes.begin())];
   const table::Column& column = *targets_in(table, encoder.header().targets).front();
-  return fmt::format("{} of {}, e.g. row {} with {}; they count as errors",
+  return fmt::format("{} of {}, e.g. {} with {}; they count as errors",
                      std::count(first, classes.end(), labels.size()),
                      rows.size(),
-                     row + 1,
+                     column.row_name(row),
                      formats::in_quotes(column.original_text(row)));
 }
 
@@ -429,6 +424,16 @@ std::size_t find_class_index(const std::vector<std::string>& labels,
                        "unknown label " + formats::in_quotes(label) + "; labels range from " +
                            formats::in_quotes(labels.front()) + " to " +
                            formats::in_quotes(labels.back()));
+}
+
+void narrow_to_bytes(ml::Shard& shard) {
+  const auto is_byte = [](float value) {
+    return value >= 0 && value <= 255 && value == static_cast<float>(static_cast<int>(value));
+  };
+  if (const auto& values = std::get<std::vector<float>>(shard.values);
+      std::ranges::all_of(values, is_byte)) {
+    shard.values = std::vector<std::uint8_t>(values.begin(), values.end());
+  }
 }
 
 RawRows raw_rows(const ml::Shard& shard) {

@@ -113,6 +113,9 @@ struct Signature {
                                            const std::string& label,
                                            const std::string& option);
 
+/// Stores the float features of `shard` as bytes if all are integers in [0, 255].
+void narrow_to_bytes(ml::Shard& shard);
+
 /// Returns a view of a shard's features for a prediction request. The shard must outlive the view.
 [[nodiscard]] RawRows raw_rows(const ml::Shard& shard);
 

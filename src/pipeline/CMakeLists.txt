@@ -1,22 +1,22 @@
 gradmill_sources(gradmill_pipeline_training
-  SOURCES embed/backbone_source.cc embed/column_embeddings.cc embed/embedding_cache.cc embed/head_training.cc
-          encode/stored_shards.cc encode/table_encoding.cc plan/budget.cc plan/candidates.cc plan/folds.cc
+  SOURCES embed/backbone_source.cc embed/embedding_cache.cc embed/head_training.cc encode/stored_shards.cc
+          plan/budget.cc plan/candidates.cc plan/count_weights.cc plan/ensemble_plan.cc plan/folds.cc
           plan/head_recipe.cc plan/held_out_folds.cc plan/learners.cc plan/metric_choice.cc plan/outliers.cc
-          plan/plan_notes.cc plan/recipe.cc plan/repeated_rows.cc plan/row_split.cc plan/sample_weights.cc
-          plan/split_suggestions.cc plan/split_warnings.cc plan/table_columns.cc plan/table_plan.cc plan/table_shards.cc
-          plan/training_job.cc plan/training_labels.cc plan/tree_candidates.cc plan/validation_set.cc
+          plan/plan_notes.cc plan/recipe.cc plan/rounds_plan.cc plan/row_placement.cc plan/row_split.cc
+          plan/sample_weights.cc plan/split_suggestions.cc plan/split_warnings.cc plan/table_columns.cc
+          plan/table_plan.cc plan/training_labels.cc plan/tree_candidates.cc plan/validation_set.cc
           predict/item_sharder.cc preparer.cc read/blob_files.cc read/data_set.cc read/idx_images.cc read/image_files.cc
           read/image_set.cc read/item_set.cc split/manifest.cc stored_prediction.cc submission.cc)
+gradmill_sources(gradmill_pipeline_partitions
+  SOURCES embed/item_embedding.cc encode/join.cc encode/partition_encoding.cc encode/repeated_rows.cc profile/profile.cc
+          split/partition.cc split/split.cc split/stage_runner.cc vision/cnn_job.cc vision/cnn_recipe.cc
+          vision/image_decoding.cc workflow/partitioned_prediction.cc workflow/table_workflow.cc)
 gradmill_sources(gradmill_pipeline_prediction
   SOURCES evaluate/bootstrap.cc evaluate/comparison.cc evaluate/evaluation.cc evaluate/promotion.cc evaluate/report.cc
           predict/class_decision.cc predict/output_columns.cc predict/prediction_input.cc predict/prediction_json.cc
           predict/prediction_writer.cc predict/row_details.cc predict/stored_output.cc prediction_job.cc)
 gradmill_sources(gradmill_pipeline_exchange
   SOURCES options/option_table.cc options/option_value.cc options/preset.cc options/training_options.cc)
-gradmill_sources(gradmill_pipeline_partitions
-  SOURCES profile/profile.cc split/partition.cc split/row_placement.cc split/sample_plan.cc split/split.cc
-          split/stage_runner.cc split/stripes.cc vision/cnn_job.cc vision/cnn_recipe.cc vision/image_decoding.cc
-          workflow/partitioned_prediction.cc workflow/partitioned_training.cc)
 
 set(REPORT_PAGE "${PROJECT_SOURCE_DIR}/web/dist/report.html")
 file(SHA256 "${REPORT_PAGE}" REPORT_PAGE_SHA256)

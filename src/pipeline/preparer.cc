@@ -4,88 +4,18 @@
 
 #include "base/stop.h"
 #include "job/kinds.h"
-#include "ml/parameter_bytes.h"
 #include "model/formats/shard_blob.h"
 #include "pipeline/embed/backbone_source.h"
 #include "pipeline/embed/head_training.h"
+#include "pipeline/split/split.h"
 #include "pipeline/vision/cnn_job.h"
 #include "pipeline/vision/image_decoding.h"
 #include "pipeline/workflow/partitioned_prediction.h"
-#include "pipeline/workflow/partitioned_training.h"
-#include "protocol/items.h"
+#include "pipeline/workflow/table_workflow.h"
 #include "table/table_codec.h"
 
 namespace gradmill::pipeline {
 namespace {
-
-/// What the stages of a job start from.
-struct SourceData {
-  explicit SourceData(const job::StageContext& context)
-      : load([&context](const BlobRef& ref) {
-          throw_if_stopped(context.stop);
-          return context.load(ref);
-        }),
-        manifest(Manifest::decode(*load(context.plan.manifest).bytes)),
-        options(parse_training_options(context.plan.options)) {
-    options.feature_bytes_max = manifest.limits.feature_bytes;
-    options.stop = context.stop;
-    options.slots = manifest.limits.slots;
-  }
-
-  [[nodiscard]] DataSet read_tables() const { return manifest.read_tables(options, load); }
-
-  BlobLoader load;
-  Manifest manifest;
-  TrainingOptions options;
-};
-
-std::vector<job::PendingItem> image_items(const SourceData& source) {
-  ExtentReader reader(source.load);
-  std::vector<job::PendingItem> items;
-  for (const ManifestImage& image : source.manifest.images) {
-    items.push_back({sha256(reader.read(image.content, kItemBytesMax + 1)), image.content});
-  }
-  return items;
-}
-
-/// Appends the chunks that hold the texts to `blobs`.
-std::vector<job::PendingItem> text_items(const SourceData& source,
-                                         std::uint32_t width,
-                                         std::vector<Blob>& blobs) {
-  std::set<std::string> values =
-      preview_training_job(source.read_tables(), source.options, width).texts;
-  values.emplace();
-  ItemSet texts;
-  std::ranges::transform(values, std::back_inserter(texts), text_item);
-  const PackedItems packed = pack_items(texts);
-  std::ranges::transform(packed.chunks, std::back_inserter(blobs), packed.load);
-  std::vector<job::PendingItem> items;
-  for (std::size_t n = 0; n < texts.size(); ++n) {
-    items.push_back({sha256(texts[n].read()), packed.contents[n]});
-  }
-  return items;
-}
-
-std::vector<std::vector<job::PendingItem>> split_into_batches(std::vector<job::PendingItem> items,
-                                                              InputKind input) {
-  std::vector<std::vector<job::PendingItem>> batches;
-  std::uint64_t batch_bytes = 0;
-  for (job::PendingItem& item : items) {
-    std::uint64_t bytes = kItemHeaderBytes;
-    for (const FileExtent& extent : item.content) {
-      bytes += extent.bytes;
-    }
-    if (batches.empty() ||
-        batches.back().size() >= item_task_rows(input, batches.back().size(), batch_bytes) ||
-        batch_bytes + bytes > kCallBytesMax) {
-      batches.emplace_back();
-      batch_bytes = 0;
-    }
-    batch_bytes += bytes;
-    batches.back().push_back(std::move(item));
-  }
-  return batches;
-}
 
 class DataPreparer final : public job::Preparer {
  public:
@@ -96,111 +26,82 @@ class DataPreparer final : public job::Preparer {
                             const job::DurableState& state,
                             const BlobLoader& load,
                             const std::stop_token& stop) override {
-    return replay(state, load, stop, [&](StageRunner& runner, job::WorkflowStep& step) {
+    return JobStageRunner::replay(state, load, stop, [&](JobStageRunner& runner) {
       if (const PredictionPlan* const prediction = specification.prediction()) {
-        predict_partitions(*prediction, runner, step);
+        predict_partitions(*prediction, runner, runner.step());
         return;
       }
-      const job::StageContext context = {*specification.source(), load, stop};
-      const SourceData source(context);
-      if (context.plan.trains_network) {
-        step.commit.summary.rows = source.manifest.images.size();
-        step.counts_rows = true;
-        step.commit = succeed_with(
-            plan_cnn_job(context.plan, source.manifest, source.options, runner), source);
-        return;
-      }
-      const auto read_whole = [&] { return plan_and_encode(source.read_tables(), source.options); };
-      step.commit = succeed_with(
-          plan_and_encode_partitions(source.manifest, source.options, runner, read_whole), source);
+      const SourcePlan& plan = *specification.source();
+      const Manifest manifest = Manifest::decode(*runner.load(plan.manifest).bytes);
+      TrainingOptions options = parse_training_options(plan.options);
+      options.feature_bytes_max = manifest.limits.feature_bytes;
+      options.stop = stop;
+      TrainingJob job = manifest.images.empty() ? prepare_table(plan, manifest, options, runner)
+                                                : prepare_images(plan, manifest, options, runner);
+      Digest& identity = job.specification.training().table.validation_rows;
+      identity = manifest.validation_rows.value_or(identity);
+      succeed_with(std::move(job), stop, runner.step().commit);
     });
   }
 
   std::shared_ptr<void> store(const Blob& blob) override { return store_(blob); }
 
-  job::EmbeddingWork read(const job::StageContext& context, std::vector<Blob>& blobs) override {
-    const SourceData source(context);
-    const BackboneInfo& backbone = context.plan.backbone_info;
-    std::vector<job::PendingItem> items = source.manifest.images.empty()
-                                              ? text_items(source, backbone.embedding, blobs)
-                                              : image_items(source);
-    job::EmbeddingWork work;
-    std::ranges::transform(items, std::back_inserter(work.keys), &job::PendingItem::key);
-    std::set<Digest> unseen(work.keys.begin(), work.keys.end());
-    // The job keeps a copy, because the cache may evict them, and a new leader has another cache.
-    const Embeddings cached = EmbeddingCache(cache_, context.plan).find(unseen);
-    for (const Blob& segment : encode_segments(cached)) {
-      work.cached.push_back(blobs.emplace_back(segment).ref);
-    }
-    std::erase_if(items, [&](const job::PendingItem& item) {
-      return unseen.erase(item.key) == 0 || cached.contains(item.key);
-    });
-    work.batches = split_into_batches(std::move(items), backbone.input);
-    return work;
-  }
-
-  void cache(const job::StageContext& context,
-             const job::EmbeddingWork& work,
-             const job::EmbeddedBatches& batches) override {
-    static_cast<void>(load_and_cache(context, work, batches));
-  }
-
-  job::Commit plan(const job::StageContext& context,
-                   const job::EmbeddingWork& work,
-                   const job::EmbeddedBatches& batches) override {
-    const SourceData source(context);
-    ItemEmbeddings embeddings = load_and_cache(context, work, batches);
-    embeddings.keys = work.keys;
-    const std::set<Digest> keys(work.keys.begin(), work.keys.end());
-    for (const BlobRef& segment : work.cached) {
-      embeddings.cached.merge(find_in_segment(*source.load(segment).bytes, keys, embeddings.width));
-    }
-    return succeed_with(
-        source.manifest.images.empty()
-            ? make_text_training_job(source.read_tables(), source.options, std::move(embeddings))
-            : make_image_training_job(source.manifest, source.options, embeddings),
-        source);
-  }
-
  private:
-  [[nodiscard]] ItemEmbeddings load_and_cache(const job::StageContext& context,
-                                              const job::EmbeddingWork& work,
-                                              const job::EmbeddedBatches& batches) const {
-    ItemEmbeddings all = {context.plan.backbone.value(), context.plan.backbone_info.embedding};
-    for (const auto& [batch, ref] : batches) {
-      throw_if_stopped(context.stop);
-      const Blob output = context.load(ref);
-      const PredictionsView rows = unpacked(*output.bytes, embedding_layout(all.width));
-      for (std::size_t n = 0; n < rows.rows(); ++n) {
-        const Digest& key = work.batches.at(batch).at(n).key;
-        if (const std::optional<RowError> error = rows.error_at(n)) {
-          all.errors[key] = *error;
-        } else {
-          all.computed[key] = ml::parameters_from<float>(rows.part(n, 1).values);
-        }
-      }
+  [[nodiscard]] TrainingJob prepare_table(const SourcePlan& plan,
+                                          const Manifest& manifest,
+                                          const TrainingOptions& options,
+                                          JobStageRunner& runner) const {
+    const BlobFiles files(manifest.contents, runner.loader(), manifest.limits.table_bytes);
+    if (plan.backbone) {
+      EncodedTable encoded = encode_table(
+          {manifest, options, files, plan.backbone_info.embedding, plan.backbone}, runner);
+      ItemEmbeddings embeddings = embed_items(
+          plan, [&] { return table_texts(encoded); }, cache_, runner);
+      return make_text_training_job(std::move(encoded), options, std::move(embeddings));
     }
-    try {
-      EmbeddingCache(cache_, context.plan).add(all.computed);
-    } catch (const Error& error) {
-      all.cache_failure = error.what();
-    }
-    return all;
+    const auto encode = [&] {
+      // The stages of a small table take less time than sending them to nodes would.
+      LocalStageRunner here(1, options.stop, runner.loader());
+      const bool is_large =
+          has_ranges(manifest.files.training, manifest, kPartitionsOfLargeTable, runner.loader());
+      return encode_table({manifest, options, files},
+                          is_large ? static_cast<StageRunner&>(runner) : here);
+    };
+    return make_table_job(encode(), options);
   }
 
-  [[nodiscard]] job::Commit succeed_with(TrainingJob planned, const SourceData& source) const {
-    TableOrigin& origin = planned.specification.training().table;
-    origin.validation_rows = source.manifest.validation_rows.value_or(origin.validation_rows);
-    origin.schema = planned.blobs.emplace_back(make_blob(table::encode_schema(planned.schema))).ref;
+  [[nodiscard]] TrainingJob prepare_images(const SourcePlan& plan,
+                                           const Manifest& manifest,
+                                           const TrainingOptions& options,
+                                           JobStageRunner& runner) const {
+    if (plan.trains_network) {
+      runner.step().commit.summary.rows = manifest.images.size();
+      runner.step().counted = &job::Summary::rows_done;
+      return plan_cnn_job(plan, manifest, options, runner);
+    }
+    const auto list_images = [&] {
+      std::vector<FileContent> images;
+      std::ranges::transform(manifest.images, std::back_inserter(images), &ManifestImage::content);
+      return images;
+    };
+    return make_image_training_job(
+        manifest, options, embed_items(plan, list_images, cache_, runner));
+  }
+
+  /// Stores the inputs of a planned job, and replaces `commit` with the one that starts that job.
+  void succeed_with(TrainingJob planned, const std::stop_token& stop, job::Commit& commit) const {
+    planned.specification.training().table.schema =
+        planned.blobs.emplace_back(make_blob(table::encode_schema(planned.schema))).ref;
     const BlobLoader load = loader_of(planned.blobs);
     job::Successor successor = {define_planned_job(std::move(planned.specification), load)};
     for (const Blob& blob : planned.blobs) {
-      throw_if_stopped(source.options.stop);
+      throw_if_stopped(stop);
       successor.pins.push_back(store_(blob));
     }
-    job::Commit commit = job::initial_commit(successor.definition, load);
+    const std::uint64_t items = commit.summary.items;
+    commit = job::initial_commit(successor.definition, load);
+    commit.summary.items = commit.summary.items_done = items;
     commit.successor = std::move(successor);
-    return commit;
   }
 
   const EmbeddingCacheOptions cache_;
@@ -246,7 +147,7 @@ job::Definition define_planned_job(JobSpecification specification, const BlobLoa
 }
 
 void register_data_stages() {
-  register_training_stages();
+  register_table_stages();
   register_prediction_stages();
   register_image_stages();
 }

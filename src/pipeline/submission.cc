@@ -11,7 +11,7 @@
 #include "pipeline/read/idx_images.h"
 #include "pipeline/vision/cnn_job.h"
 #include "pipeline/vision/cnn_recipe.h"
-#include "pipeline/workflow/partitioned_training.h"
+#include "pipeline/workflow/table_workflow.h"
 #include "table/read/array_table.h"
 #include "table/read/formats/file_format.h"
 #include "table/read/partitions.h"
@@ -27,6 +27,8 @@ class JobCreator {
   JobCreator(const TrainingOptions& options, const Resolvers& resolvers)
       : options_(options), resolvers_(resolvers) {
     manifest_.limits = resolvers.limits;
+    manifest_.limits.feature_bytes =
+        std::min(resolvers.limits.feature_bytes, options.feature_bytes_max);
     manifest_.limits.slots = options.slots;
     manifest_.partition_bytes = resolvers.partition_bytes;
   }
@@ -50,7 +52,9 @@ class JobCreator {
     require_table_options();
     resolvers_.check_files(manifest_.files);
     if (stored_.empty()) {
-      return plan_local_files();
+      // A job with a backbone encodes the rows itself, and embeds their texts.
+      return options_.backbone.empty() ? make_table_job(encode_local_files(), options_)
+                                       : (*this)(read_data_set(manifest_.files, options_.reading));
     }
     add_files(manifest_.files.training, files_of);
     add_files(manifest_.files.validation, files_of);
@@ -63,18 +67,16 @@ class JobCreator {
   TrainingJob operator()(DataSet data) {
     require_table_options();
     if (options_.backbone.empty()) {
-      return plan_and_encode(std::move(data), options_);
+      return make_table_job(encode_parsed_tables(std::move(data)), options_);
     }
     add_backbone(resolvers_.backbone(options_.backbone), InputKind::kText);
     if (resolvers_.stored_file && !options_.columns.ignored.empty()) {
       erase_ignored_columns(data);
     }
-    manifest_.files = data.files;
-    manifest_.has_appended_weights = data.has_appended_weights;
-    if (data.validation) {
-      manifest_.parsed_validation = add_table(*data.validation);
-    }
-    manifest_.parsed_training = add_table(data.training);
+    const auto keep = [this](std::string bytes) {
+      return add_blob(share_or_spill(std::move(bytes)));
+    };
+    add_parsed_tables(std::move(data), keep, manifest_);
     return source_job();
   }
 
@@ -179,29 +181,30 @@ class JobCreator {
     }
   }
 
-  /// Runs the stages of a large local table on the threads of this process.
-  [[nodiscard]] TrainingJob plan_local_files() {
-    LocalStageRunner runner(resolvers_.threads > 0 ? resolvers_.threads : usable_processors(),
-                            options_.stop);
-    Manifest local = manifest_;
-    for (const auto* const paths : {&local.files.training, &local.files.validation}) {
+  [[nodiscard]] LocalStageRunner local_runner() const {
+    return {resolvers_.threads > 0 ? resolvers_.threads : usable_processors(), options_.stop};
+  }
+
+  [[nodiscard]] EncodedTable encode_parsed_tables(DataSet data) {
+    LocalStageRunner runner = local_runner();
+    add_parsed_tables(std::move(data), std::bind_front(&StageRunner::keep, &runner), manifest_);
+    return encode_table({manifest_, options_, table::local_files()}, runner);
+  }
+
+  [[nodiscard]] EncodedTable encode_local_files() {
+    LocalStageRunner runner = local_runner();
+    for (const auto* const paths : {&manifest_.files.training, &manifest_.files.validation}) {
       for (const std::string& path : *paths) {
         if (path != "-" && table::local_files().is_regular_file(path)) {
-          local.contents[path] = runner.add_file(path);
+          manifest_.contents[path] = runner.add_file(path);
         }
       }
     }
-    return plan_and_encode_partitions(local, options_, runner, [this] {
-      return (*this)(read_data_set(manifest_.files, options_.reading));
-    });
+    return encode_table({manifest_, options_, table::local_files()}, runner);
   }
 
   BlobRef add_blob(const SharedBytes& bytes) {
     return job_.blobs.emplace_back(Blob{{sha256(*bytes), bytes->size()}, bytes}).ref;
-  }
-
-  BlobRef add_table(const table::Table& rows) {
-    return add_blob(share_or_spill(table::encode_table(rows)));
   }
 
   void add_file(const std::string& path) {
@@ -236,7 +239,7 @@ class JobCreator {
     }
   }
 
-  /// A path such as patient=Smith/1.csv may hold a value of an ignored column.
+  /// A path such as patient=Smith/1.csv may hold a value of an ignored column, so it is redacted.
   static void hide_directories(std::vector<std::string>& paths, Diagnostics& notes) {
     for (std::string& path : paths) {
       if (table::partition_directories(path).empty()) {
@@ -253,17 +256,20 @@ class JobCreator {
   }
 
   void erase_ignored_columns(DataSet& data) {
-    const JobPreview preview = preview_training_job(data, options_, plan_.backbone_info.embedding);
-    manifest_.validation_rows = preview.table.validation_rows;
+    LocalStageRunner runner = local_runner();
+    Manifest complete = manifest_;
+    add_parsed_tables(data, std::bind_front(&StageRunner::keep, &runner), complete);
+    const TablePlan preview = preview_plan(
+        {complete, options_, table::local_files(), plan_.backbone_info.embedding, plan_.backbone},
+        runner);
+    manifest_.validation_rows = preview.specification.training().table.validation_rows;
     if (data.validation) {
       table::erase_ignored_values(
           *data.validation, data.training, preview.schema, options_.columns);
+      hide_directories(data.files.validation, data.validation->notes);
     }
     table::erase_ignored_values(data.training, data.training, preview.schema, options_.columns);
     hide_directories(data.files.training, data.training.notes);
-    if (data.validation) {
-      hide_directories(data.files.validation, data.validation->notes);
-    }
     Diagnostics none;
     hide_directories(data.files.ignored, none);
   }

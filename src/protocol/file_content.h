@@ -26,6 +26,14 @@ auto as_tuple(MaybeConst<FileExtent> auto& extent) {
 /// The extents of a file, in order.
 using FileContent = std::vector<FileExtent>;
 
+[[nodiscard]] inline std::uint64_t content_size(const FileContent& content) {
+  std::uint64_t bytes = 0;
+  for (const FileExtent& extent : content) {
+    bytes += extent.bytes;
+  }
+  return bytes;
+}
+
 /// Reads extents, and keeps the last chunk because neighbouring files share it. Errors of the
 /// loader propagate. Not thread-safe.
 class ExtentReader {

@@ -45,6 +45,9 @@ struct TableOrigin {
   std::optional<BlobRef> schema{};
   bool whole_images = false;  ///< Whether images were embedded with ImageFit::kWhole.
   std::string profile{};      ///< From model::TrainingProfile::text(), or empty.
+  /// If many rows repeat, the scored rows that do not, as in protocol/row_mask.h. A row's index is
+  /// that of ml::HeldOut::rows.
+  std::string unrepeated_rows{};
 };
 
 /// A training job that has yet to read its data. It continues with a RoundsPlan or an EnsemblePlan.

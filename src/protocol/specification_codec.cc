@@ -38,6 +38,7 @@ void visit_training_fields(auto& plan, const auto& field) {
   field("split", plan.table.split);
   field("schema", plan.table.schema);
   field("profile", plan.table.profile);
+  field("unrepeated_rows", plan.table.unrepeated_rows);
 }
 
 void visit_fields(MaybeConst<RoundsPlan> auto& plan, const auto& field) {

@@ -44,7 +44,6 @@ enum class Operation {
   kFitRound,    ///< One shard's part of a round of a fit; see ml/rounds/fit_in_rounds.h.
   kPredict,     ///< Predicts a batch of rows; the output is packed() predictions.
   kEmbed,       ///< Like kPredict, but with the embeddings of the model's backbone.
-  kEmbedWhole,  ///< kEmbed for training: uses ImageFit::kWhole, and fails if memory runs out.
   kStage,       ///< Runs a named function of `weights` and the attachments; see job/stage.h.
 };
 
@@ -64,10 +63,11 @@ struct TaskInput {
   /// Further inputs, except for inference. A node receives only those that it has not cached.
   std::vector<Blob> attachments{};
   std::string stage{};  ///< For kStage.
+  /// Makes kEmbed use ImageFit::kWhole, and fail if memory runs out.
+  bool embeds_for_training = false;
 
   [[nodiscard]] bool is_inference() const {
-    return operation == Operation::kPredict || operation == Operation::kEmbed ||
-           operation == Operation::kEmbedWhole;
+    return operation == Operation::kPredict || operation == Operation::kEmbed;
   }
   [[nodiscard]] bool has_shard() const { return !is_inference() && operation != Operation::kStage; }
   [[nodiscard]] bool is_resumable() const { return operation == Operation::kFit; }

@@ -9,6 +9,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "base/binary_codec.h"
 #include "base/spilled_bytes.h"
 
 // A codec can represent a cell if encoding and decoding it gives identical bits. Every stored cell
@@ -118,10 +119,9 @@ constexpr std::array kCodecs = {
 }  // namespace
 
 [[gnu::always_inline]] inline Cell Cells::Chunk::at(std::size_t n) const {
-  const char* const data = sealed == nullptr ? codes.data() : sealed.get();
   // Bytes are decoded inline because an indirect call would cost more than the decoding.
-  return codec == 0 ? unpack<std::uint8_t>(data, n, 1)
-                    : kCodecs[codec].unpack(data, n, kCodecs[codec].scale);
+  return codec == 0 ? unpack<std::uint8_t>(data(), n, 1)
+                    : kCodecs[codec].unpack(data(), n, kCodecs[codec].scale);
 }
 
 void Cells::Chunk::seal() {
@@ -237,6 +237,38 @@ void Cells::erase(std::span<const std::size_t> rows) {
     }
   }
   *this = Cells(kept);
+}
+
+void Cells::write(BinaryWriter& writer) const {
+  writer.write(std::uint64_t{first_});
+  writer.write(std::uint64_t{first_ + size()});
+  for (const Chunk& chunk : chunks_) {
+    writer.write(chunk.codec);
+    writer.bytes.append(chunk.data(), chunk.size * kCodecs[chunk.codec].bytes);
+  }
+}
+
+Cells Cells::read(BinaryReader& reader, std::size_t texts) {
+  Cells cells;
+  cells.first_ = reader.next<std::uint64_t>();
+  std::uint64_t left = reader.next<std::uint64_t>();
+  BinaryReader::require(cells.first_ <= left);
+  for (; left > 0; left -= cells.chunks_.back().size) {
+    Chunk& chunk = cells.chunks_.emplace_back();
+    chunk.size = static_cast<std::uint32_t>(std::min<std::uint64_t>(left, kChunkCells));
+    reader.read(chunk.codec);
+    BinaryReader::require(chunk.codec < kCodecs.size());
+    const std::string_view codes = reader.take(chunk.size * kCodecs[chunk.codec].bytes);
+    chunk.codes.assign(codes.begin(), codes.end());
+    for (std::size_t n = 0; n < chunk.size && chunk.codec > 0; ++n) {  // Any byte is a number.
+      const Cell cell = chunk.at(n);
+      chunk.is_all_numeric = chunk.is_all_numeric && cell.is_number();
+      BinaryReader::require(cell.is_text() ? cell.text() < texts
+                                           : cell.is_missing() || std::isfinite(cell.number()));
+    }
+    chunk.seal();
+  }
+  return cells;
 }
 
 }  // namespace gradmill::table

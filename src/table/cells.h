@@ -9,6 +9,11 @@
 #include <span>
 #include <vector>
 
+namespace gradmill {
+struct BinaryReader;
+struct BinaryWriter;
+}  // namespace gradmill
+
 namespace gradmill::table {
 
 /// The magnitude from which different integers can round to the same double.
@@ -106,6 +111,12 @@ class Cells {
   /// removing only row 0 (a header) takes constant time.
   void erase(std::span<const std::size_t> rows);
 
+  /// Serialises the cells in their compressed form.
+  void write(BinaryWriter& writer) const;
+  /// Reverses write(). Throws Error(kInvalidInput) unless each cell is missing, a finite number, or
+  /// an index below `texts`.
+  [[nodiscard]] static Cells read(BinaryReader& reader, std::size_t texts);
+
  private:
   struct Chunk {
     std::vector<char> codes;
@@ -114,6 +125,9 @@ class Cells {
     std::uint8_t codec = 0;  // Index into kCodecs.
     bool is_all_numeric = true;
 
+    [[nodiscard]] const char* data() const {
+      return sealed == nullptr ? codes.data() : sealed.get();
+    }
     [[nodiscard]] Cell at(std::size_t n) const;
     void seal();
     // Both methods reserve memory for at least `capacity` cells.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/binary_codec.h"
 #include "base/formats/text.h"
 #include "table/plain_number.h"
 #include "table/read/csv/text_input.h"
@@ -143,6 +144,12 @@ std::optional<Notation> Spellings::current_notation() const {
   return last.is_text() ? std::nullopt : std::optional(notation_of(last));
 }
 
+bool Spellings::empty() const {
+  return std::ranges::all_of(runs_, [](const Runs& runs) {
+    return runs.earlier.size() == 0 && runs.last_style.is_missing();
+  });
+}
+
 bool Spellings::has_plain_numbers() const {
   return runs_.front().earlier.size() == 0 && runs_.front().last_style.is_missing();
 }
@@ -171,6 +178,38 @@ bool Spellings::has_one_notation(const Cells& cells) const {
     all_agree = agrees(static_cast<std::size_t>(runs.earlier[n - 2].number()), runs.earlier[n - 1]);
   }
   return all_agree && agrees(0, Cell());
+}
+
+void Spellings::write(BinaryWriter& writer) const {
+  literals_.write(writer);
+  for (const Runs& runs : runs_) {
+    runs.earlier.write(writer);
+    writer.write(static_cast<std::uint32_t>(runs.last_start));
+    writer.write(runs.last_style);
+  }
+}
+
+Spellings Spellings::read(BinaryReader& reader) {
+  Spellings spellings;
+  spellings.literals_ = TextPool::read(reader);
+  const auto is_below = [](Cell cell, double limit) {
+    return cell.is_number() && cell.number() >= 0 && cell.number() < limit;
+  };
+  const auto is_style = [&](Cell cell) {
+    constexpr double kNotationCodes = 0x1p24;
+    return cell.is_text() ? cell.text() < spellings.literals_.size()
+                          : cell.is_missing() || is_below(cell, kNotationCodes);
+  };
+  for (Runs& runs : spellings.runs_) {
+    runs.earlier = Cells::read(reader, spellings.literals_.size());
+    runs.last_start = reader.next<std::uint32_t>();
+    reader.read(runs.last_style);
+    BinaryReader::require(runs.earlier.size() % 2 == 0 && is_style(runs.last_style));
+    for (std::size_t n = 0; n < runs.earlier.size(); n += 2) {
+      BinaryReader::require(is_below(runs.earlier[n], UINT32_MAX) && is_style(runs.earlier[n + 1]));
+    }
+  }
+  return spellings;
 }
 
 }  // namespace gradmill::table

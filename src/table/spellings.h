@@ -46,11 +46,17 @@ class Spellings {
   [[nodiscard]] std::optional<Notation> current_notation() const;
   /// Returns the texts that no notation describes, such as 12% or NA. Some may be unused.
   [[nodiscard]] const TextPool& literals() const { return literals_; }
+  /// Returns whether all cells have the default style.
+  [[nodiscard]] bool empty() const;
   /// Returns whether all numbers have the default notation.
   [[nodiscard]] bool has_plain_numbers() const;
   /// Returns whether one notation gives the text of all numbers in `cells`, apart from literals().
   /// Only reads the rows that were recorded with another notation.
   [[nodiscard]] bool has_one_notation(const Cells& cells) const;
+
+  void write(BinaryWriter& writer) const;
+  /// Reverses write(). Throws Error(kInvalidInput) for malformed bytes.
+  [[nodiscard]] static Spellings read(BinaryReader& reader);
 
  private:
   /// A style is missing for the default, a number for a Notation, or an index into `literals_`.

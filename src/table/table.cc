@@ -2,9 +2,27 @@
 
 #include <cmath>
 
+#include <fmt/core.h>
+
+#include "base/plain_text.h"
 #include "table/cell_text.h"
 
 namespace gradmill::table {
+
+std::string RowOrigins::describe(std::size_t row) const {
+  const Origin origin = rows.at(row);
+  if (unit == Unit::kRowOfTable) {
+    return fmt::format("row {}", origin.number);
+  }
+  return fmt::format("{} {} of {}",
+                     unit == Unit::kLineOfFile ? "line" : "row",
+                     origin.number,
+                     plain_line(paths.at(origin.file)));
+}
+
+std::string Column::row_name(std::size_t row) const {
+  return origins != nullptr ? origins->describe(row) : fmt::format("row {}", row + 1);
+}
 
 Cell Column::parse(std::size_t row, std::string_view field, char decimal) {
   const Cell cell = parse_cell(field, decimal, texts);
@@ -70,19 +88,26 @@ ReadOptions options_like(const Table& table, ReadOptions given) {
   return given;
 }
 
-std::vector<Table> split_table(Table whole, std::vector<std::vector<std::uint32_t>> rows) {
-  std::vector<Table> parts(rows.size());
-  for (std::size_t n = 0; n < parts.size(); ++n) {
-    parts[n].has_header = whole.has_header;
-    parts[n].origins = std::move(rows[n]);
-  }
-  for (Column& column : whole.columns) {
-    for (Table& part : parts) {
-      part.columns.push_back(column.part(part.origins));
+Table select_rows(const Table& table, std::span<const std::uint32_t> rows) {
+  Table selected = {.columns = {},
+                    .has_header = table.has_header,
+                    .file_ends = {rows.size()},
+                    .format = table.format};
+  for (const Column& column : table.columns) {
+    Spellings& spellings = selected.columns.emplace_back(column.part(rows)).spellings;
+    for (std::size_t n = 0; n < rows.size() && !column.spellings.empty(); ++n) {
+      const Cell cell = column.cells[rows[n]];
+      spellings.restore(
+          n, cell, column.spellings.style(rows[n], cell), column.spellings.literals());
     }
-    column = {};
   }
-  return parts;
+  return selected;
+}
+
+void set_origins(Table& table, const std::shared_ptr<const RowOrigins>& origins) {
+  for (Column& column : table.columns) {
+    column.origins = origins;
+  }
 }
 
 }  // namespace gradmill::table

@@ -4,6 +4,8 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -14,6 +16,7 @@
 #include "base/diagnostic.h"
 #include "table/cells.h"
 #include "table/read/read_options.h"
+#include "table/row_origins.h"
 #include "table/spellings.h"
 #include "table/text_pool.h"
 
@@ -28,7 +31,11 @@ struct Column {
   Spellings spellings{};
   /// Whether a Parquet or Arrow file declares strings. This affects only the output of predictions.
   bool has_string_type = false;
+  /// Set if the column is a part of a larger one; see set_origins().
+  std::shared_ptr<const RowOrigins> origins{};
 
+  /// Names a row for a message, as in "row 6" or "line 7 of a.csv".
+  [[nodiscard]] std::string row_name(std::size_t row) const;
   /// Formats a cell of this column. A missing value gives "", and a number its canonical form.
   [[nodiscard]] std::string format_cell(Cell cell) const { return texts.format_cell(cell); }
   /// Returns a row's field as it was written, such as 007 or NA.
@@ -61,13 +68,15 @@ struct Table {
   std::vector<std::size_t> file_ends = {};
   /// One-line messages on what the reader skipped or assumed.
   Diagnostics notes = {};
-  /// If this table is a subset of another, the original index of each row, for use in messages.
-  std::vector<std::uint32_t> origins = {};
+  /// If a reader fills it with the index of each row, removing a header removes its entry.
+  std::vector<std::uint32_t> tracked_rows = {};
   /// Whether date columns hold seconds instead of text, as in the output of Encoder::decode().
   bool has_dates_as_seconds = false;
   /// The format that was requested when reading, and whether decimal commas were found.
   TextFormat format = {};
   std::vector<BadRow> bad_rows = {};  ///< In ascending order. See OnBadRows::kKeep.
+  /// The number of skipped rows that `notes` report, by their code.
+  std::map<std::string, std::uint64_t> skipped_rows = {};
 
   [[nodiscard]] std::size_t rows() const {
     return columns.empty() ? 0 : columns.front().cells.size();
@@ -77,9 +86,10 @@ struct Table {
 /// Returns the options for reading more rows like those of `table`, such as a validation set.
 [[nodiscard]] ReadOptions options_like(const Table& table, ReadOptions given = {});
 
-/// Splits `whole` into one table per list of row indices. Each source column is freed as soon as it
-/// has been copied, so at most one column is duplicated in memory.
-[[nodiscard]] std::vector<Table> split_table(Table whole,
-                                             std::vector<std::vector<std::uint32_t>> rows);
+/// Returns the cells of `rows`, which must be in ascending order, with their spellings.
+[[nodiscard]] Table select_rows(const Table& table, std::span<const std::uint32_t> rows);
+
+/// Makes messages name the rows of `table` by their `origins`.
+void set_origins(Table& table, const std::shared_ptr<const RowOrigins>& origins);
 
 }  // namespace gradmill::table

@@ -34,7 +34,7 @@ auto as_tuple(MaybeConst<TextFormat> auto& format) {
                   format.date_format);
 }
 
-/// Encodes what training needs: the cells and their original text, but not the bad rows.
+/// Encodes what training needs: the cells and their original text, but no notes or bad rows.
 [[nodiscard]] std::string encode_table(const Table& table);
 /// Safe for untrusted bytes. Throws Error(kInvalidInput).
 [[nodiscard]] Table decode_table(std::string_view bytes);

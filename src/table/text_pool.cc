@@ -4,6 +4,7 @@
 #include <cmath>
 #include <cstring>
 
+#include "base/binary_codec.h"
 #include "base/checksum.h"
 #include "base/number_text.h"
 #include "base/secret_hash.h"
@@ -71,6 +72,7 @@ std::uint32_t TextPool::intern(std::string_view text) {
       return index;
     }
   }
+  total_bytes_ += text.size();
   const bool is_spilled = spill(text);
   if (!is_spilled) {
     bytes_ += text;
@@ -108,6 +110,21 @@ std::string TextPool::format_cell(Cell cell) const {
   const double number = cell.number();
   const bool is_whole = std::abs(number) < 1e15 && number == std::floor(number);
   return is_whole ? std::to_string(static_cast<std::int64_t>(number)) : number_text(number);
+}
+
+void TextPool::write(BinaryWriter& writer) const {
+  writer.write(std::uint64_t{size()});
+  for (std::uint32_t n = 0; n < size(); ++n) {
+    writer.write((*this)[n]);
+  }
+}
+
+TextPool TextPool::read(BinaryReader& reader) {
+  TextPool texts;
+  for (auto left = reader.next<std::uint64_t>(); left > 0; --left) {
+    static_cast<void>(texts.intern(reader.take(reader.next<std::uint64_t>())));
+  }
+  return texts;
 }
 
 }  // namespace gradmill::table

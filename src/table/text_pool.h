@@ -40,8 +40,14 @@ class TextPool {
   /// Compares the pooled strings with indices `a` and `b`, like std::string::compare().
   [[nodiscard]] int compare(std::uint32_t a, std::uint32_t b) const;
   [[nodiscard]] std::size_t size() const { return entries_.size(); }
+  /// Returns the total length of the strings.
+  [[nodiscard]] std::uint64_t bytes() const { return total_bytes_; }
   /// Formats a cell as "" (missing), a number in canonical form, or its string from this pool.
   [[nodiscard]] std::string format_cell(Cell cell) const;
+
+  void write(BinaryWriter& writer) const;
+  /// Reverses write(). Throws Error(kInvalidInput) for malformed bytes.
+  [[nodiscard]] static TextPool read(BinaryReader& reader);
 
  private:
   struct Entry {
@@ -62,6 +68,7 @@ class TextPool {
   /// Returns false and stores nothing if the pool or the string is small, or if the write fails.
   [[nodiscard]] bool spill(std::string_view text);
 
+  std::uint64_t total_bytes_ = 0;
   std::string bytes_;
   std::vector<Entry> entries_;
   std::vector<std::uint32_t> hashes_;  // Keyed hash of each entry, to resist hash flooding.

@@ -35,13 +35,12 @@ constexpr EnumTable<gradmill::LoadRule, LoadRule::type, 3> kLoadRules = {{
     {gradmill::LoadRule::kNone, LoadRule::NONE},
 }};
 
-constexpr EnumTable<gradmill::Operation, Operation::type, 8> kOperations = {{
+constexpr EnumTable<gradmill::Operation, Operation::type, 6> kOperations = {{
     {gradmill::Operation::kTrainShard, Operation::TRAIN_SHARD},
     {gradmill::Operation::kFit, Operation::FIT},
     {gradmill::Operation::kFitRound, Operation::FIT_ROUND},
     {gradmill::Operation::kPredict, Operation::PREDICT},
     {gradmill::Operation::kEmbed, Operation::EMBED},
-    {gradmill::Operation::kEmbedWhole, Operation::EMBED_WHOLE},
     {gradmill::Operation::kStage, Operation::STAGE},
 }};
 
@@ -165,6 +164,7 @@ RunTaskRequest to_wire(const TaskRequest& request) {
     to.attachments.push_back(to_wire(attachment.ref));
   }
   to.stage = input.stage;
+  to.embeds_for_training = input.embeds_for_training;
   to.weights = to_wire(input.weights.ref);
   to.__isset.weights_data = write_inline(input.weights, to.weights_data);
   if (input.checkpoint) {
@@ -187,6 +187,7 @@ TaskRequest request_from(const RunTaskRequest& request, const Blob& uploaded) {
   input.weights = input_from(
       request.weights, request.__isset.weights_data, request.weights_data, "the weights");
   if (input.is_inference()) {
+    input.embeds_for_training = request.embeds_for_training;
     input.batch = rows_from(request.batch, uploaded);
     input.batch_owner =
         request.batch.__isset.uploaded ? uploaded.bytes : share_bytes(request.batch.values);

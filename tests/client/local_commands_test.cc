@@ -251,12 +251,9 @@ TEST_F(LocalCommandsTest, PredictReportsHowAmbiguousFirstRowWasRead) {
   EXPECT_THAT(err_.str(), HasSubstr("the first row is treated as a header"));
 }
 
-TEST_F(LocalCommandsTest, ModelsAndTablesDoNotOverwriteEachOther) {
+TEST_F(LocalCommandsTest, PredictionsDoNotOverwriteAModel) {
   ASSERT_EQ(run({"train", path("trees.csv"), "--output", path("m")}), 0);
   std::filesystem::copy(path("m"), path("other"));
-  std::ofstream(path("data.safetensors")) << "arrays";
-  EXPECT_THAT(refusal({"model", "export", path("m"), "--output", path("data.safetensors")}),
-              HasSubstr("is not a gradmill model"));
   EXPECT_THAT(refusal({"predict", path("m"), path("trees.csv"), "--output", path("other")}),
               HasSubstr("is a model"));
 }

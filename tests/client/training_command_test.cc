@@ -38,11 +38,11 @@ class TrainingCommandTest : public testing::Test {
     request_.coordinators = {Address{"host", 1}};
     request_.tables = {directory_.string()};
     request_.job = "j";
-    request_.columns.task = table::Task::kClassification;  // Too few rows to infer the task.
-    request_.rounds = 3;
-    request_.hidden = {2};
-    request_.rule.learning_rate = 0.1;
-    request_.rule.epochs = 1;
+    set({{"task", "classification"},  // Too few rows to infer the task.
+         {"rounds", "3"},
+         {"hidden", "2"},
+         {"learning_rate", "0.1"},
+         {"epochs", "1"}});
     weights_ = make_blob(std::string(std::size_t{12} * sizeof(float), '\0'));
     link_.make_model = [this] {
       const JobSpecification& job = link_.specification;
@@ -53,6 +53,12 @@ class TrainingCommandTest : public testing::Test {
   ~TrainingCommandTest() override { std::filesystem::remove_all(directory_); }
   TrainingCommandTest(const TrainingCommandTest&) = delete;
   TrainingCommandTest& operator=(const TrainingCommandTest&) = delete;
+
+  /// Adds or replaces training options.
+  void set(OptionValues values) {
+    values.insert(request_.values.begin(), request_.values.end());
+    static_cast<pipeline::TrainingOptions&>(request_) = pipeline::parse_training_options(values);
+  }
 
   void write(const std::string& name, const std::string& content) const {
     std::ofstream(directory_ / name, std::ios::binary) << content;
@@ -108,9 +114,10 @@ class TrainingCommandTest : public testing::Test {
 };
 
 TEST_F(TrainingCommandTest, TheWholeRecipeIsSubmitted) {
-  request_.hidden = {3, 2};
-  request_.server = {ml::ServerOptimizer::kMomentum, 0.7, 0.6};
-  request_.early_stop = 2;
+  set({{"hidden", "3,2"},
+       {"server_optimizer", "momentum"},
+       {"server_momentum", "0.6"},
+       {"early_stop", "2"}});
   EXPECT_EQ(run(), 0);
   EXPECT_EQ(link_.submitted_id, "j");
   EXPECT_EQ(link_.submits, 2);
@@ -125,9 +132,7 @@ TEST_F(TrainingCommandTest, TheWholeRecipeIsSubmitted) {
 }
 
 TEST_F(TrainingCommandTest, RejectsTargetsWhoseSquaresUnderflowOrOverflow) {
-  request_.rule.objective = ml::Objective::kSquaredError;
-  request_.columns.task = table::Task::kRegression;
-  request_.target_count = 2;
+  set({{"task", "regression"}, {"targets", "2"}});
   write("train_1.txt", "1,0,1e-200\n2,1e-300,0\n");
   write("train_2.txt", "1,1,-3e-200\n");
   write("validate_1.txt", "1,1,1\n");
@@ -210,16 +215,14 @@ TEST_F(TrainingCommandTest, WarnsAboutDuplicateFiles) {
 }
 
 TEST_F(TrainingCommandTest, ValidatesSpecificationBeforeSubmitting) {
-  request_.hidden = {2, 2};
-  request_.rule.activation = ml::Activation::kMlPy;
+  set({{"hidden", "2,2"}, {"activation", "ml-py"}});
   EXPECT_EQ(refusal(), "activation ml-py requires exactly one hidden layer");
-  request_.rule.activation = ml::Activation::kRelu;
-  request_.hidden = {20'000, 20'000};
+  set({{"hidden", "20000,20000"}, {"activation", "relu"}});
   EXPECT_NE(refusal().find("more than 100000000 parameters"), std::string::npos);
 }
 
 TEST_F(TrainingCommandTest, StandardizationUsesOnlyTrainingShards) {
-  request_.standardize = true;
+  set({{"standardize", "true"}});
   EXPECT_EQ(run(), 0);
   const ml::Standardization& found = link_.specification.rounds()->rule.standardization;
   EXPECT_EQ(found.mean, (std::vector<double>{2, 7}));
@@ -227,7 +230,7 @@ TEST_F(TrainingCommandTest, StandardizationUsesOnlyTrainingShards) {
 }
 
 TEST_F(TrainingCommandTest, EarlyStoppingSavesBestRound) {
-  request_.early_stop = 1;
+  set({{"early_stop", "1"}});
   request_.output = path("m.safetensors");
   wire::JobStatus status = ended(wire::JobState::SUCCEEDED, 3);
   status.__set_best_round(2);

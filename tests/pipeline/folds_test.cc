@@ -1,7 +1,6 @@
 #include "pipeline/plan/folds.h"
 
 #include <map>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -10,7 +9,6 @@
 #include <gtest/gtest.h>
 
 #include "table/profile/row_order.h"
-#include "table/read/read_table.h"
 #include "table/table_file.h"
 
 namespace gradmill::pipeline {
@@ -31,11 +29,12 @@ class Folds : public testing::Test {
     table_ = table::table_of(text);
     schema_ = table::infer_schema(table_, options);
     rows_ = table::canonical_row_order(table_, schema_);
+    groups_ = RowGroups::of_column(table_, schema_, rows_);
   }
 
   /// Returns the keys of each fold's rows, and expects equal keys to share a block.
   std::vector<std::vector<double>> keys_by_fold(std::uint32_t folds) const {
-    const std::vector<std::uint8_t> blocks = assign_blocks(table_, schema_, rows_, folds);
+    const std::vector<std::uint8_t> blocks = assign_blocks(table_, schema_, rows_, groups_, folds);
     std::vector<std::vector<double>> keys(folds);
     std::map<double, std::uint32_t> block_of;
     for (std::size_t n = 0; n < rows_.size(); ++n) {
@@ -51,64 +50,31 @@ class Folds : public testing::Test {
   table::Table table_;
   table::Schema schema_;
   std::vector<std::uint32_t> rows_;
+  RowGroups groups_;
 };
 
 TEST_F(Folds, KeepGroupsTogetherAndBalanceRows) {
   load(&table::SchemaOptions::group, {1, 2, 3, 4, 5, 6, 7});
   EXPECT_THAT(keys_by_fold(4), testing::Each(testing::SizeIs(7)));
-  EXPECT_EQ(fold_count(table_, schema_, rows_, 8), 7U);
+  EXPECT_EQ(groups_.fold_count(8), 7U);
 }
 
 TEST_F(Folds, KeepADominantGroupForTraining) {
   load(&table::SchemaOptions::group, {3, 50, 4});
-  EXPECT_EQ(hold_out_fold(table_, schema_, rows_).size(), 3U);
+  EXPECT_EQ(hold_out_fold(table_, schema_, rows_, groups_).size(), 3U);
   EXPECT_EQ(rows_.size(), 54U);
 }
 
 TEST_F(Folds, HoldOutTheLatestFifth) {
   load(&table::SchemaOptions::time, std::vector<int>(10, 2));
-  EXPECT_THAT(hold_out_fold(table_, schema_, rows_),
+  EXPECT_THAT(hold_out_fold(table_, schema_, rows_, groups_),
               testing::UnorderedElementsAre(16U, 17U, 18U, 19U));
 }
 
 TEST_F(Folds, NeverHoldOutTheEarliestTime) {
   load(&table::SchemaOptions::time, {30, 2});
-  EXPECT_THAT(hold_out_fold(table_, schema_, rows_), testing::UnorderedElementsAre(30U, 31U));
-}
-
-TEST(RepeatedRowFolds, KeepAFewCopiesTogetherAndSpreadADominantInput) {
-  std::string text = "x,y\n";
-  for (int n = 0; n < 600; ++n) {
-    text += std::to_string(n < 400 ? n % 390 : -1) + (n % 7 < 3 ? ".5,a\n" : ".5,b\n");
-  }
-  table::Table table = table::parse_table(text, "table", {});
-  const table::Schema schema = table::infer_schema(table, {});
-  std::vector<std::uint32_t> rows = table::canonical_row_order(table, schema);
-  const RepeatedRows repeats = classify_repeated_rows(table, schema, rows, 4);
-  const std::vector<std::uint8_t> blocks = assign_blocks(table, schema, rows, 4, repeats);
-  std::map<double, std::set<int>> folds;
-  for (std::size_t n = 0; n < rows.size(); ++n) {
-    folds[table.columns[0].cells[rows[n]].number()].insert(blocks.at(n) % 4);
-  }
-  for (const auto& [x, used] : folds) {
-    EXPECT_EQ(used.size(), x < 0 ? 4U : 1U) << x;
-  }
-  const std::vector<std::uint32_t> held = hold_out_fold(table, schema, rows, repeats);
-  for (std::uint32_t row = 0; row < 10; ++row) {
-    EXPECT_EQ(std::ranges::count(held, row), std::ranges::count(held, row + 390));
-  }
-}
-
-TEST(RepeatedRowFolds, SpreadTheObservationsOfALookupTable) {
-  std::string text = "shop,product,y\n";
-  for (int n = 0; n < 500; ++n) {
-    text += "s" + std::to_string(n % 10) + ",p" + std::to_string(n / 10 % 10) + ',' +
-            std::to_string(n * 0.37) + '\n';
-  }
-  table::Table table = table::parse_table(text, "table", {});
-  const table::Schema schema = table::infer_schema(table, {});
-  EXPECT_EQ(classify_repeated_rows(table, schema, table::canonical_row_order(table, schema), 4),
-            RepeatedRows::kIndependent);
+  EXPECT_THAT(hold_out_fold(table_, schema_, rows_, groups_),
+              testing::UnorderedElementsAre(30U, 31U));
 }
 
 TEST_F(Folds, SpreadRecentPeriodsOverAllFolds) {

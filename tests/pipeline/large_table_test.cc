@@ -8,30 +8,29 @@
 #include "base/spilled_bytes.h"
 #include "model/formats/small_model.h"
 #include "pipeline/plan/recipe.h"
-#include "pipeline/plan/row_split.h"
 #include "pipeline/test_tables.h"
 
 namespace gradmill::pipeline {
 namespace {
 
 /// Returns the default plan for 28 numeric columns with three bins each.
-Recipe plan_for_numeric_rows(std::size_t rows, const OptionValues& values = {}) {
+EnsembleRecipe plan_for_numeric_rows(std::size_t rows, const OptionValues& values = {}) {
   DataShape data = {.rows = rows, .features = 28, .outputs = 2, .columns = 28};
   data.inputs.fields.assign(28, {.encoding = ml::InputEncoding::kNumber, .edges = {-2, -1, 1, 2}});
-  return plan_for(data, parse_training_options(values));
+  return ensemble_recipe(data, parse_training_options(values));
 }
 
 TEST(LargeJob, HasTheSameCandidatesUnderBothStrategiesAtEverySize) {
   for (const std::size_t rows : {20'000U, 200'000U, 2'000'000U, 200'000'000U}) {
-    const Recipe whole = plan_for_numeric_rows(rows, {{"strategy", "ensemble"}});
-    const Recipe in_rounds = plan_for_numeric_rows(rows, {{"strategy", "rounds"}});
+    const EnsembleRecipe whole = plan_for_numeric_rows(rows, {{"strategy", "ensemble"}});
+    const EnsembleRecipe in_rounds = plan_for_numeric_rows(rows, {{"strategy", "rounds"}});
     EXPECT_EQ(whole.networks.size(), 3U);
     for (std::size_t n = 0; n < whole.networks.size(); ++n) {
       ml::TrainingConfig network = in_rounds.networks.at(n);
       network.epochs = whole.networks[n].epochs;
       EXPECT_EQ(network, whole.networks[n]);
     }
-    EXPECT_TRUE(in_rounds.specification.ensemble()->portfolio.may_grow);
+    EXPECT_TRUE(in_rounds.portfolio.may_grow);
     EXPECT_EQ(whole.shards, 1U);
     EXPECT_GT(in_rounds.shards, 1U);
   }
@@ -43,18 +42,11 @@ TEST(LargeJob, RunsInRoundsIfOneSlotWouldHoldTooManyRows) {
   EXPECT_GT(plan_for_numeric_rows(200'000'000).shards, 300U);
 }
 
-TEST(LargeJob, FitsItsEncoderToAnEvenSample) {
-  EXPECT_EQ(encoder_sample({5, 3, 4}), (model::Rows{5, 3, 4}));
-  const model::Rows sample = encoder_sample(model::rows_from(0, 1'500'000));
-  ASSERT_EQ(sample.size(), 1'000'000U);
-  EXPECT_EQ(sample[500'000], 750'000U);
-}
-
 TEST(LargeJob, TrainsIdenticallyFromDiskAndFromMemory) {
   const std::string text = text_of(tree_rows(600));
   const auto is_on_disk = [](const Blob& blob) { return is_in_temporary_file(blob.bytes->data()); };
   for (TrainingOptions options : {small_recipe(), small_rounds()}) {
-    options.rule.epochs = 2;
+    options = with(options, {{"epochs", "2"}});
     const formats::ModelFile expected = model_of(job_of({text}, options));
     const SharedBytes filler = share_or_spill(std::string(kUnspilledBytesMax, 'x'));
     const TrainingJob job = job_of({text}, options);

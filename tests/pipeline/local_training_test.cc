@@ -40,8 +40,7 @@ std::string generate_csv(const std::string& header,
 
 TEST(LocalTraining, GeneralizesAndIsBitIdenticalForAnyThreadCount) {
   const std::vector<std::string> rows = tree_rows(150);
-  TrainingOptions search = small_recipe();
-  search.rule.search = 6;
+  const TrainingOptions search = with(small_recipe(), {{"search", "6"}});
   for (const TrainingOptions& options : {small_recipe(), small_rounds(), search}) {
     const TrainingJob job = job_of({text_of({rows.begin(), rows.begin() + 90})}, options);
     const formats::ModelFile model = model_of(job);
@@ -108,8 +107,7 @@ TEST(LocalTraining, FitsMultipleTargetsDespiteLargeOffsetsAndAnOutlier) {
     return (n == 11 ? "-1e30" : number_text(1.7e9 + 50 * x)) + ',' + number_text(1e9 + x) + ',' +
            number_text(x * x / 1e6);
   });
-  TrainingOptions options = small_recipe();
-  options.columns.label = "a,b";
+  const TrainingOptions options = with(small_recipe(), {{"label", "a,b"}});
   EXPECT_GT(metrics_on(model_of(job_of({text}, options)), text).at("r2"), 0.95);
 }
 
@@ -134,16 +132,37 @@ TEST(LocalTraining, WeightsImproveRecallOfARareClass) {
   const std::string text = generate_csv("side,w,kind", 320, [](int n) {
     return n % 2 == 1 ? "right,1,common" : n % 8 == 0 ? "left,9,rare" : "left,1,common";
   });
-  TrainingOptions alike = small_recipe();
-  alike.columns.ignored = {"w"};
+  const TrainingOptions alike = with(small_recipe(), {{"ignore", "w"}});
   EXPECT_EQ(metrics_on(model_of(job_of({text}, alike)), text).at("balanced_accuracy"), 0.5);
-  std::vector<TrainingOptions> weighted(3, alike);
-  weighted[0].class_weights.balanced = true;
-  weighted[1].class_weights.by_label["rare"] = 9;
-  weighted[2].columns.weight = "w";
+  const std::vector weighted = {with(alike, {{"class_weight", "balanced"}}),
+                                with(alike, {{"class_weight", "rare=9"}}),
+                                with(alike, {{"sample_weight", "w"}})};
   for (const TrainingOptions& options : weighted) {
     EXPECT_GT(metrics_on(model_of(job_of({text}, options)), text).at("balanced_accuracy"), 0.78);
   }
+}
+
+TEST(LocalTraining, AlsoScoresTheRowsThatDoNotRepeat) {
+  // The labels are random, so only the copies of a row can predict it.
+  std::mt19937 random(3);
+  std::vector<std::string> rows(330);
+  for (std::string& row : rows) {
+    row = std::to_string(random() % 1000) + ".5," + std::to_string(random() % 1000) +
+          (random() % 2 == 0 ? ",yes" : ",no");
+  }
+  const std::string text =
+      generate_csv("a,b,y", 900, [&](int n) { return rows[n < 300 ? n : 300 + n % 30]; });
+  for (const char* const strategy : {"ensemble", "rounds"}) {
+    const TrainingJob job =
+        job_of({text}, parse_training_options({{"strategy", strategy}, {"preset", "fast"}}));
+    EXPECT_THAT(lines_for(job.schema.notes),
+                testing::Contains(HasSubstr("66% of the rows have the same features")));
+    const Metrics metrics = train_locally(job).metrics;
+    EXPECT_EQ(metrics.at("unrepeated_rows"), 300);
+    EXPECT_NEAR(metrics.at("unrepeated_accuracy"), 0.5, 0.12);
+    EXPECT_GT(metrics.at("accuracy"), metrics.at("unrepeated_accuracy") + 0.1);
+  }
+  EXPECT_FALSE(train_locally(job_of({text_of(tree_rows(60))})).metrics.contains("unrepeated_rows"));
 }
 
 TEST(LocalTraining, StoppingKeepsTheCompletedMembers) {
@@ -183,10 +202,8 @@ TEST(LocalTraining, StoppingWithinTheFirstMemberKeepsItsBestEpoch) {
 }
 
 TEST(LocalTraining, TheCurveAgreesWithCrossValidation) {
-  TrainingOptions regression = small_recipe();
-  regression.columns.label = "size";
-  for (TrainingOptions recipe : {small_recipe(), regression}) {
-    recipe.rule.epochs = 1;
+  for (const char* const label : {"kind", "size"}) {
+    const TrainingOptions recipe = with(small_recipe(), {{"label", label}, {"epochs", "1"}});
     std::vector<double> from_curves;
     std::vector<double> validated;
     LocalOptions options;
@@ -260,9 +277,7 @@ TEST(LocalTraining, FindsOneInformativeColumnAmongNoise) {
 
 TEST(LocalTraining, WarnsAboutRandomLabels) {
   std::mt19937 random(2);
-  TrainingOptions options = small_recipe();
-  options.rule.members = 8;
-  options.rule.epochs = 100;
+  const TrainingOptions options = with(small_recipe(), {{"members", "8"}, {"epochs", "100"}});
   for (int n = 0; n < 8; ++n) {
     const std::string text =
         table_of_noise(random, 60, 5, [&](unsigned) { return random() % 2 == 0; });
@@ -281,11 +296,11 @@ TEST(LocalTraining, BeatsTheBaselineOrWarnsOnAnyTable) {
     SCOPED_TRACE(n);
     const auto [rows, columns] = shapes[n % shapes.size()];
     const std::string text = pathological_table(random, rows, columns);
-    TrainingOptions options = small_recipe();
-    options.rule.epochs = rows * columns > 10'000 ? 2 : 20;
+    TrainingOptions options =
+        with(small_recipe(), {{"epochs", rows * columns > 10'000 ? "2" : "20"}});
 #ifndef __SANITIZE_ADDRESS__  // The full default recipe would take minutes under ASan.
     if (n % sweep_stride() == 0) {
-      options.given.clear();
+      options = parse_training_options({});
     }
 #endif
     try {
@@ -293,7 +308,7 @@ TEST(LocalTraining, BeatsTheBaselineOrWarnsOnAnyTable) {
       const job::AssembledModel result = train_locally(job);
       // A label that is derived from a column can look like a leak, which promises a good score
       // too.
-      if (result.quality_warning.empty() || job.schema.suspects_leak) {
+      if (result.quality_warning.empty() || job.specification.training().table.suspects_leak) {
         ++good;
         const Metrics& metrics = result.metrics;
         EXPECT_GT(metrics.contains("r2") ? metrics.at("r2") : metrics.at("balanced_accuracy") - 0.5,

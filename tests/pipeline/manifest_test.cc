@@ -2,6 +2,7 @@
 
 #include <gmock/gmock.h>
 
+#include "table/read/read_table.h"
 #include "table/table_file.h"
 
 namespace gradmill::pipeline {
@@ -13,10 +14,12 @@ TEST(Manifest, ReadsATableFromExtentsAfterARoundTrip) {
   manifest.files.training = {"t.csv"};
   manifest.contents["t.csv"] = {{chunk.ref, 12, 13}, {chunk.ref, 0, 6}};
   const auto read = [&] {
-    return Manifest::decode(manifest.encode()).read_tables({}, loader_of({chunk}));
+    const Manifest decoded = Manifest::decode(manifest.encode());
+    return table::read_table(
+        decoded.files.training, {}, BlobFiles(decoded.contents, loader_of({chunk})));
   };
   EXPECT_EQ(manifest.blobs(), std::vector{chunk.ref});
-  EXPECT_THAT(table::column_strings(read().training, 1), testing::ElementsAre("elm", "ash"));
+  EXPECT_THAT(table::column_strings(read(), 1), testing::ElementsAre("elm", "ash"));
 
   ++manifest.contents["t.csv"][0].bytes;
   EXPECT_THAT(read, testing::ThrowsMessage<Error>(testing::HasSubstr("outside its chunk")));

@@ -1,4 +1,4 @@
-// Training on tables that are read in partitions, which these tests make tiny.
+// Training on tables with many partitions, which these tests make tiny.
 #include <map>
 #include <set>
 
@@ -7,7 +7,7 @@
 
 #include "base/binary_codec.h"
 #include "model/formats/shard_blob.h"
-#include "pipeline/split/row_placement.h"
+#include "pipeline/plan/row_placement.h"
 #include "pipeline/split/split.h"
 #include "pipeline/test_tables.h"
 #include "table/read/formats/parquet_footer.h"
@@ -59,7 +59,7 @@ class Partitions : public testing::Test {
   }
 
   static std::vector<ml::Shard> shards(const TrainingJob& job) {
-    EXPECT_NE(message(job.schema.notes, "partitioned"), "");
+    EXPECT_NE(message(job.schema.notes, "sampled"), "");
     std::vector<ml::Shard> all;
     for (const Blob& blob : job.blobs) {
       all.push_back(formats::decode_shard(*blob.bytes));
@@ -73,7 +73,7 @@ class Partitions : public testing::Test {
     const Manifest manifest = {.contents = {{file.path(), runner.add_file(file.path())}},
                                .partition_bytes = 37};
     const table::Table whole = table::table_of(text);
-    const auto split = split_files(std::array{file.path()}, manifest, {}, 0, runner).value();
+    const auto split = split_into_ranges(std::array{file.path()}, manifest, {}, runner);
     EXPECT_GT(split.partitions.size(), 3U);
     std::map<std::string, std::vector<std::string>> cells;
     for (const Partition& partition : split.partitions) {
@@ -125,7 +125,7 @@ TEST_F(Partitions, GiveTheTrainingSharesOfTheWholeTable) {
     const std::string x = n % 500 == 7 ? "" : std::to_string(n == 4321 ? 9.5 : std::sin(n));
     return x + (n == 99 ? ",c" : n % 3 == 0 ? ",a" : ",b");
   })});
-  ASSERT_NE(message(job.schema.notes, "partitioned"), "");
+  ASSERT_NE(message(job.schema.notes, "sampled"), "");
   const TableOrigin& origin = job.specification.training().table;
   const auto profile = model::TrainingProfile::from_text(
       origin.profile, {table::Encoder::from_text(origin.encoder), origin.labels});
@@ -237,23 +237,22 @@ TEST_F(Partitions, NameTheFileAndLineOfAnError) {
               HasSubstr("count twice"));
 }
 
-TEST_F(Partitions, KeepGroupsAndCopiesInOneFold) {
-  for (const int distinct : {5, 3000}) {
-    const std::string text = csv("x,y,g", [&](int n) {
-      return fmt::format("{:.9f},{},g{}", std::sin(n % distinct), n % 2, n % distinct);
-    });
+TEST_F(Partitions, KeepGroupsButNotCopiesInOneFold) {
+  const std::string text = csv(
+      "x,y,g", [&](int n) { return fmt::format("{:.9f},{},g{}", std::sin(n % 5), n % 2, n % 5); });
+  for (const std::string role : {"group", "ignore"}) {
     std::map<float, std::set<int>> folds_by_input;
     std::set<int> folds;
-    for (const ml::Shard& shard : shards(
-             create({text}, {{distinct == 5 ? "group" : "ignore", "g"}, {"strategy", "rounds"}}))) {
+    for (const ml::Shard& shard : shards(create({text}, {{role, "g"}, {"strategy", "rounds"}}))) {
       for (std::size_t row = 0; row < shard.rows; ++row) {
         folds_by_input[shard.value(row, 0)].insert(shard.blocks[row] % 4);
         folds.insert(shard.blocks[row] % 4);
       }
     }
     EXPECT_EQ(folds.size(), 4U);
-    EXPECT_TRUE(std::ranges::all_of(folds_by_input,
-                                    [](const auto& input) { return input.second.size() == 1; }));
+    for (const auto& [input, used] : folds_by_input) {
+      EXPECT_EQ(used.size(), role == "group" ? 1U : 4U);
+    }
   }
 }
 
@@ -311,13 +310,6 @@ TEST_F(Partitions, OfACraftedParquetFooterAreBounded) {
               HasSubstr("too many row groups"));
 }
 
-TEST_F(Partitions, SpreadALookupTableThatHardlyRepeatsInTheSample) {
-  const TrainingJob job = create({csv("shop,item,y", [](int n) {
-    return fmt::format("s{},i{},{}", n % 25, n / 25 % 40, std::sin(n));
-  })});
-  EXPECT_EQ(message(job.schema.notes, "repeated_rows"), "");
-}
-
 TEST_F(Partitions, AgreeOnPointsAmongDecimalCommasOrFail) {
   const auto with_two_places = [&](const std::function<bool(int)>& has_two) {
     return csv("x;z;v;y", [&](int n) {
@@ -337,33 +329,84 @@ TEST_F(Partitions, AgreeOnPointsAmongDecimalCommasOrFail) {
 TEST(RowKeys, IgnoreThePrecisionOfTimestamps) {
   const table::Table rows =
       table::table_of("t,y\n2020-01-10,1\n2020-01-10 00:00:00.000,2\n2020-01-10 00:00:00.001,3\n");
-  const auto keys = row_keys({}, &rows.columns.front(), model::rows_from(0, 3));
+  const auto keys = HashRule{.group = "t"}.keys(rows, model::rows_from(0, 3));
   EXPECT_EQ(keys[0], keys[1]);
   EXPECT_NE(keys[0], keys[2]);
 }
 
-TEST_F(Partitions, ReportLeakedRowsAsALowerBound) {
-  EXPECT_THAT(create({csv("x,y", xy)}, {}, csv("x,y", xy, 300)).schema.warnings,
-              testing::Contains(
-                  testing::Field(&Diagnostic::message, ContainsRegex("^at least .* of 300"))));
+TEST_F(Partitions, CountAllLeakedRows) {
+  const auto row = [](int n) { return fmt::format("{}.5,{}", n * 7 % kRows, n % 2); };
+  EXPECT_THAT(message(create({csv("x,y", row)}, {}, csv("x,y", row, 300)).schema.warnings,
+                      "optimistic_validation"),
+              HasSubstr("300 of 300"));
 }
 
-TEST_F(Partitions, AreNotUsedForATableWithFewLabels) {
+TEST_F(Partitions, ListEveryRowOfATableWithFewLabels) {
+  const std::string labelled = csv("x,y", xy, 30);
   const TrainingJob job = create({csv("x,y", [](int n) { return n < 30 ? xy(n) : "0.12345,"; })});
-  EXPECT_EQ(message(job.schema.notes, "partitioned"), "");
-  EXPECT_THAT(message(job.schema.notes, "not_partitioned"), HasSubstr("have a label"));
+  EXPECT_EQ(shards(job).front().labels,
+            formats::decode_shard(*create({labelled}).blobs.front().bytes).labels);
 }
 
-TEST_F(Partitions, AreReportedAsUnusedOnlyForALargeTable) {
-  const auto note = [&](int rows) {
-    DataPaths paths;
-    paths.training = {files_.emplace_back(csv("x,y", xy, rows)).path()};
-    const TrainingJob job =
-        create_training_job(paths, parse_training_options({{"rounds", "1"}}), resolvers_);
-    return message(job.schema.notes, "not_partitioned");
+/// A table with one of each problem that training reports, and columns of every type.
+std::string untidy_row(int n) {
+  const int patient = n / 20;
+  return fmt::format(
+      "{},p{},{},{}%,2020-{:02}-{:02},shop {},{},7,{}",
+      n,
+      patient,
+      n % 1000 == 17 ? "unknown" : std::to_string(std::sin(patient) + std::sin(n) / 50),
+      n % 97,
+      1 + n % 12,
+      1 + n % 28,
+      n % 700,
+      n == 4321 ? 1 : 0,
+      n == 5555          ? "fir"
+      : n % 500 == 3     ? ""
+      : patient % 3 == 0 ? "elm"
+                         : "ash");
+}
+
+TEST_F(Partitions, GiveTheTypesAndWarningsOfASmallTable) {
+  const std::string text = csv("n,patient_id,x,share,day,shop,flag,same,y", untidy_row);
+  const auto findings = [&](const OptionValues& options) {
+    const DataPaths paths = {{files_.emplace_back(text).path()}};
+    const table::Schema schema =
+        create_training_job(paths, parse_training_options(options), resolvers_).schema;
+    std::multiset<std::string> all;
+    for (const table::ColumnSummary& column : schema.columns) {
+      all.insert(fmt::format("{} {} {} {}",
+                             column.name,
+                             static_cast<int>(column.type),
+                             column.is_used,
+                             column.missing));
+    }
+    for (const Diagnostics* const list : {&schema.warnings, &schema.notes}) {
+      for (const Diagnostic& diagnostic : *list) {
+        all.insert(diagnostic.code + ' ' + diagnostic.column);
+      }
+    }
+    EXPECT_THAT(message(schema.warnings, "invalid_values"), HasSubstr("in 6 of its rows"));
+    EXPECT_THAT(message(schema.warnings, "missing_labels"), HasSubstr("12 of 6000"));
+    EXPECT_EQ(all.erase("sampled "), resolvers_.partition_bytes < 100'000 ? 1U : 0U);
+    return all;
   };
-  EXPECT_THAT(note(kRows), HasSubstr("default recipe"));
-  EXPECT_EQ(note(100), "");
+  for (const OptionValues& options : std::vector<OptionValues>{
+           {}, {{"group", "patient_id"}}, {{"time", "day"}}, {{"rounds", "2"}}}) {
+    resolvers_.partition_bytes = default_partition_bytes();
+    const std::multiset<std::string> expected = findings(options);
+    resolvers_.partition_bytes = 8192;
+    EXPECT_EQ(findings(options), expected);
+  }
+}
+
+TEST_F(Partitions, GiveOneJobForFilesAndForParsedRows) {
+  const DataFiles files = {{files_.emplace_back(text_of(tree_rows(3000))).path()}, {}, {}};
+  const auto shards_of = [&](TrainingInput input, std::uint64_t partition_bytes) {
+    resolvers_.partition_bytes = partition_bytes;
+    return create_training_job(std::move(input), small_recipe(), resolvers_).specification.shards;
+  };
+  EXPECT_EQ(shards_of(read_data_set(files), 8192), shards_of(DataPaths{files.training}, 8192));
 }
 
 /// Plans a large table for one member. The parameter is the size of a partition.

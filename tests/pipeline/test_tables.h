@@ -36,27 +36,27 @@ inline std::string text_of(const std::vector<std::string>& rows) {
   return text;
 }
 
+/// Returns `options` with further or other values.
+inline TrainingOptions with(const TrainingOptions& options, OptionValues values) {
+  values.insert(options.values.begin(), options.values.end());
+  return parse_training_options(values);
+}
+
 /// Returns the default recipe with networks small enough for sanitizer builds.
 inline TrainingOptions small_recipe() {
-  TrainingOptions options;
-  options.rule.optimizer = ml::Optimizer::kAdam;
-  options.rule.schedule = ml::Schedule::kCosine;
-  options.rule.members = 4;
-  options.rule.epochs = 40;
-  options.rule.learning_rate = 0.005;
-  options.hidden = {16, 16};
-  options.given = {"members", "hidden", "epochs", "eta"};
-  return options;
+  return parse_training_options(
+      {{"members", "4"}, {"epochs", "40"}, {"learning_rate", "0.005"}, {"hidden", "16,16"}});
 }
 
 inline TrainingOptions small_rounds() {
-  TrainingOptions options = small_recipe();
-  options.rule.members = 0;
-  options.rule.epochs = 10;
-  options.rule.batch_size = 16;
-  options.rounds = 6;
-  options.standardize = true;
-  return options;
+  return parse_training_options({{"rounds", "6"},
+                                 {"optimizer", "adam"},
+                                 {"schedule", "cosine"},
+                                 {"epochs", "10"},
+                                 {"batch_size", "16"},
+                                 {"learning_rate", "0.005"},
+                                 {"hidden", "16,16"},
+                                 {"standardize", "true"}});
 }
 
 /// Builds a training job from temporary files with the given contents.

@@ -16,7 +16,6 @@
 #include "pipeline/plan/recipe.h"
 #include "pipeline/plan/row_split.h"
 #include "pipeline/test_tables.h"
-#include "table/peak_memory.h"
 
 namespace gradmill::pipeline {
 namespace {
@@ -28,6 +27,14 @@ using testing::ThrowsMessage;
 std::vector<BlobRef> blobs_of(const std::vector<std::string>& files,
                               const TrainingOptions& options) {
   return job_of(files, options).specification.blobs();
+}
+
+TrainingOptions one_step_of_gd() {
+  return parse_training_options({{"rounds", "1"},
+                                 {"epochs", "1"},
+                                 {"hidden", "4"},
+                                 {"optimizer", "gd"},
+                                 {"learning_rate", "0.1"}});
 }
 
 TEST(TrainingJob, IsIndependentOfDialectRowOrderFilesAndColumnNames) {
@@ -93,8 +100,7 @@ TEST(TrainingJob, WarnsAboutDifferentlySpelledValidationValues) {
 TEST(TrainingJob, DropsANonNumericTargetAndWarnsAboutAnOutlier) {
   std::vector<std::string> rows = tree_rows(60);
   rows.insert(rows.end(), {"1,red,unknown,elm", "600,red,100,elm"});
-  TrainingOptions options = small_recipe();
-  options.columns.label = "3";
+  const TrainingOptions options = with(small_recipe(), {{"label", "3"}});
   const TrainingJob job = job_of({text_of(rows)}, options);
   EXPECT_EQ(formats::view_shard(*job.blobs.front().bytes).rows, 61U);
   EXPECT_THAT(lines_for(job.schema.warnings),
@@ -108,9 +114,7 @@ TEST(TrainingJob, ShardsByFileForGdAndWarnsAboutClassSkew) {
   for (const std::string& row : tree_rows(90)) {
     files[n++ % 3] += row + '\n';
   }
-  TrainingOptions options;
-  options.rounds = options.rule.epochs = 1;
-  options.rule.learning_rate = 0.1;
+  const TrainingOptions options = one_step_of_gd();
   const TrainingJob job = job_of(files, options);
   EXPECT_EQ(job.specification.shards.size(), 3U);
   EXPECT_FALSE(job.specification.rounds()->keep_best);
@@ -144,38 +148,15 @@ TEST(TrainingJob, EncodedRowsDecodeToTheOriginalValues) {
   }
 }
 
-TEST(TrainingJob, NeverHoldsTwoCopiesOfTheData) {
-  constexpr std::size_t kFeatures = 80;  // Rows of this width need no padding in the kernels.
-  const std::size_t rows = table::uses_glibc_allocator() ? 100'000 : 3000;
-  std::mt19937 random(1);
-  std::string text;
-  for (std::size_t row = 0; row < rows; ++row) {
-    for (std::size_t n = 0; n < kFeatures; ++n) {
-      text += std::to_string(random() % 1'000'000) + ',';
-    }
-    text += row % 2 == 0 ? "a\n" : "b\n";
-  }
-  const std::vector<std::string> files = {std::move(text)};
-  TrainingOptions options = small_rounds();
-  options.rule.epochs = 1;
-  options.rounds = 2;
-  const double peak = table::peak_memory_of(
-      [&] { EXPECT_EQ(train_locally(job_of(files, options)).file.members.size(), 1U); });
-  if (table::uses_glibc_allocator()) {
-    EXPECT_LT(peak, 1.7 * static_cast<double>(rows * kFeatures * sizeof(float)));
-  }
-}
-
 TEST(Recipe, ComparesCandidatesUnlessTheTableIsTinyOrTheNetworkIsGiven) {
   const auto candidates = [](int rows, const TrainingOptions& options) {
     const TrainingJob job = job_of({text_of(tree_rows(rows))}, options);
     return job.specification.ensemble()->portfolio.listed();
   };
-  TrainingOptions automatic;
-  automatic.rule = default_recipe_rule();
+  TrainingOptions automatic = parse_training_options({});
   EXPECT_EQ(candidates(600, automatic), 4U);
   EXPECT_EQ(candidates(600, parse_training_options({{"search", "3"}})), 7U);
-  automatic.learners = {"mlp"};
+  automatic = with(automatic, {{"learners", "mlp"}});
   EXPECT_EQ(candidates(600, automatic), 3U);
   EXPECT_EQ(candidates(100, automatic), 1U);
   EXPECT_EQ(candidates(600, small_recipe()), 1U);
@@ -254,9 +235,9 @@ TEST(TrainingJob, ExcludesOutliersFromRegressionValidation) {
 TEST(TrainingJob, ExcludesAnOverflowingTargetUnlessValidationSkipsIt) {
   const std::string training = linear_regression_csv(60, 0.5);
   const std::string clean = linear_regression_csv(20, 0.25);
-  std::vector<TrainingOptions> all = {small_recipe(), small_rounds(), small_rounds()};
-  all[1].rule.precision = ml::Precision::kDouble;
-  all[2].metric = "mae";
+  const std::vector all = {small_recipe(),
+                           with(small_rounds(), {{"precision", "double"}}),
+                           with(small_rounds(), {{"metric", "mae"}})};
   for (const TrainingOptions& options : all) {
     EXPECT_EQ(job_of({training}, options, clean + "1,1,1e60\n").specification.blobs(),
               job_of({training}, options, clean).specification.blobs());
@@ -285,8 +266,7 @@ TEST(TrainingJob, IsNamedAfterItsFileUnlessReadFromAStream) {
 
 TEST(TrainingJob, ReportsTheLocationOfAnOutlier) {
   const std::string clean = linear_regression_csv(60, 0.5);
-  TrainingOptions options = small_rounds();
-  options.columns.weight = "w";
+  const TrainingOptions options = with(small_rounds(), {{"sample_weight", "w"}});
   const auto warnings = [&](const std::string& odd) {
     return lines_for(
         job_of({clean + odd}, options, linear_regression_csv(20, 0.25)).schema.warnings);
@@ -357,31 +337,28 @@ TEST(TrainingJob, WarnsAboutAMisplacedLabelInAHeaderlessTable) {
 }
 
 TEST(TrainingJob, RejectsASingleClassWithGradientDescent) {
-  TrainingOptions options;
-  options.rounds = options.rule.epochs = 1;
-  options.rule.learning_rate = 0.1;
+  const TrainingOptions options = one_step_of_gd();
   std::string text;
   for (int n = 0; n < 100; ++n) {
     // The first column triggers an unrelated warning, which must not become the error.
     text += std::to_string(n) + ',' + std::to_string(n % 7) + ",3\n";
   }
   EXPECT_THAT([&] { job_of({text}, options); }, ThrowsMessage<Error>(HasSubstr("--label")));
-  options.classes = 4;
-  EXPECT_NO_THROW(job_of({text}, options));
+  EXPECT_NO_THROW(job_of({text}, with(options, {{"classes", "4"}})));
 }
 
 TEST(Recipe, ExplicitEpochsSetThePassesOverTablesOfAnySize) {
   TrainingOptions options;
   options.rule = default_recipe_rule();
-  ml::TrainingConfig expected = plan_for({1000, 150, 7}, options).networks.at(0);
+  ml::TrainingConfig expected = ensemble_recipe({1000, 150, 7}, options).networks.at(0);
   options.rule.epochs = expected.epochs = 50;
   options.given = {"epochs"};
-  EXPECT_EQ(plan_for({1000, 150, 7}, options).networks.at(0), expected);
+  EXPECT_EQ(ensemble_recipe({1000, 150, 7}, options).networks.at(0), expected);
 
   constexpr std::size_t kRows = 1'000'000;
   for (const Effort effort : {Effort::kAuto, Effort::kFast, Effort::kAccurate}) {
     options.effort = effort;
-    EXPECT_EQ(plan_for({kRows, 150, 7}, options).networks.at(0).epochs, 50U);
+    EXPECT_EQ(ensemble_recipe({kRows, 150, 7}, options).networks.at(0).epochs, 50U);
   }
 }
 

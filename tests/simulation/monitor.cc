@@ -52,12 +52,10 @@ void Monitor::started(const coordinator::Scheduler& scheduler,
     check_fit_resumes(job->durable, start.request);
   }
   if (const SourcePlan* const source = job->definition.specification->source()) {
-    require(
-        !job->durable.outputs.contains(job::output_key(start.request.id.key())) || source->backbone,
-        "partition_read_once",
-        task);
+    require(!job->durable.outputs.contains(job::output_key(start.request.id.key())),
+            source->backbone ? "embedded_once" : "partition_read_once",
+            task);
     require(!source->backbone || node.hello.runtime == source->runtime, "single_runtime", task);
-    require(!job->durable.outputs.contains(start.request.id.shard), "embedded_once", task);
   }
 }
 

@@ -109,7 +109,7 @@ void Node::run(std::uint64_t epoch,
     return crash(500ms);
   }
   const Operation operation = request.input.operation;
-  const bool is_stage = operation == Operation::kEmbedWhole || operation == Operation::kStage;
+  const bool is_stage = operation == Operation::kEmbed || operation == Operation::kStage;
   const Duration work = is_stage ? kStageTime : job.task_time - done;
   const AttemptStatus status =
       diverges(job, request) ? AttemptStatus::kDiverged : AttemptStatus::kDone;
@@ -161,7 +161,7 @@ TaskResult Node::result_of(const TaskId& task, const Attempt& attempt, bool yiel
     require(attempt.input.is_resumable(), "only_fits_yield", describe(task));
     const Duration done = attempt.resumed_from + elapsed / attempt.slowdown;
     output = checkpoint_prefix(task, attempt.input) + std::to_string(done.count());
-  } else if (attempt.input.operation == Operation::kEmbedWhole) {
+  } else if (attempt.input.operation == Operation::kEmbed) {
     output = embedding_output(split_items(attempt.input.batch->values).front().bytes);
   } else if (attempt.input.stage == "echo") {
     output = *attempt.input.weights.bytes;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "job/workflow/preparer.h"
 #include "ml/rounds/fit_in_rounds.h"
 #include "model/formats/shard_blob.h"
 #include "simulation/world.h"
@@ -100,7 +101,8 @@ void Oracle::check_preparation(const job::Commit& commit) {
   }
   for (const auto& [key, output] : commit.outputs) {
     require(prepared_outputs_.insert(key).second, "embedded_once", job_.id);
-    expected_.items_done += key < job_.preparation->items.size() ? 1U : 0U;
+    expected_.items_done +=
+        key >= job::output_key({2, 0}) && !job_.preparation->items.empty() ? 1U : 0U;
   }
 }
 

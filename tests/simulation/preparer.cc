@@ -1,5 +1,6 @@
 #include "simulation/preparer.h"
 
+#include "job/prediction/batches.h"
 #include "job/stage.h"
 #include "simulation/world.h"
 
@@ -14,9 +15,26 @@ class SimulatedPreparer final : public job::Preparer {
   job::WorkflowStep advance(const JobSpecification& specification,
                             const job::DurableState& state,
                             const BlobLoader& load,
-                            const std::stop_token& stop) override {
-    const job::StageContext context = {*specification.source(), load, stop};
-    const Workload& workload = workload_of(context);
+                            const std::stop_token& /*stop*/) override {
+    const SourcePlan& plan = *specification.source();
+    const Workload& workload = workloads_.at(plan.options.at("workload"));
+    job::WorkflowStep step =
+        plan.backbone ? embed(plan, workload, state, load) : read_partitions(workload, state, load);
+    if (step.tasks.empty() && step.commit.outputs.empty()) {
+      require_input(!workload.preparation->has_bad_data, "bad data");
+      step.commit = job::initial_commit(workload.planned(), load);
+      step.commit.summary.items = step.commit.summary.items_done = state.summary.items;
+      step.commit.successor = job::Successor{workload.planned()};
+    }
+    return step;
+  }
+
+  std::shared_ptr<void> store(const Blob& /*blob*/) override { return nullptr; }
+
+ private:
+  static job::WorkflowStep read_partitions(const Workload& workload,
+                                           const job::DurableState& state,
+                                           const BlobLoader& load) {
     job::WorkflowStep step = {{state.summary}};
     for (std::uint32_t round = 1; round <= 2 && step.tasks.empty(); ++round) {
       for (TaskKey key = {round, 0}; key.shard < workload.preparation->partitions; ++key.shard) {
@@ -29,45 +47,33 @@ class SimulatedPreparer final : public job::Preparer {
         }
       }
     }
-    return step.tasks.empty() ? job::WorkflowStep{plan(context, {}, {})} : step;
+    return step;
   }
 
-  std::shared_ptr<void> store(const Blob& /*blob*/) override { return nullptr; }
-
-  job::EmbeddingWork read(const job::StageContext& context, std::vector<Blob>& blobs) override {
-    const BlobRef chunk =
-        blobs.emplace_back(make_blob(workload_of(context).preparation->items)).ref;
-    job::EmbeddingWork work;
-    for (std::uint64_t offset = 0; offset < chunk.bytes; ++offset) {
-      work.batches.push_back({job::PendingItem{Digest(), {FileExtent{chunk, offset, 1}}}});
-    }
-    return work;
-  }
-
-  void cache(const job::StageContext& /*context*/,
-             const job::EmbeddingWork& /*work*/,
-             const job::EmbeddedBatches& /*batches*/) override {}
-
-  job::Commit plan(const job::StageContext& context,
-                   const job::EmbeddingWork& /*work*/,
-                   const job::EmbeddedBatches& batches) override {
-    const Workload& workload = workload_of(context);
+  /// The first step stores the items, and the second embeds each in a task.
+  static job::WorkflowStep embed(const SourcePlan& plan,
+                                 const Workload& workload,
+                                 const job::DurableState& state,
+                                 const BlobLoader& load) {
     const std::string& items = workload.preparation->items;
-    require(batches.size() == items.size(), "identical_embeddings", workload.id);
-    for (const auto& [batch, output] : batches) {
-      require(*context.load(output).bytes == embedding_output(items.substr(batch, 1)),
-              "identical_embeddings",
-              workload.id);
+    const Blob chunk = make_blob(items);
+    job::WorkflowStep step = {.commit = {state.summary}, .counted = &job::Summary::items_done};
+    step.commit.summary.items = items.size();
+    step.on_results = [](const job::TaskOutputs& /*outputs*/, const BlobLoader& /*load*/) {};
+    if (!state.outputs.contains(job::output_key({1, 0}))) {
+      step.commit.outputs[job::output_key({1, 0})] = chunk;
     }
-    require_input(!workload.preparation->has_bad_data, "bad data");
-    job::Commit commit = job::initial_commit(workload.planned(), context.load);
-    commit.successor = job::Successor{workload.planned()};
-    return commit;
-  }
-
- private:
-  [[nodiscard]] const Workload& workload_of(const job::StageContext& context) const {
-    return workloads_.at(context.plan.options.at("workload"));
+    for (TaskKey key = {2, 0}; key.shard < items.size(); ++key.shard) {
+      if (const auto done = state.outputs.find(job::output_key(key)); done != state.outputs.end()) {
+        require(*load(done->second).bytes == embedding_output(items.substr(key.shard, 1)),
+                "identical_embeddings",
+                workload.id);
+      } else {
+        const FileContent item = {FileExtent{chunk.ref, key.shard, 1}};
+        step.tasks.emplace_back(job::embedding_task(plan, {item})).key = key;
+      }
+    }
+    return step;
   }
 
   const std::map<std::string, Workload>& workloads_;

@@ -132,13 +132,12 @@ TEST(Cells, SpillToDiskAndRemainAppendable) {
   EXPECT_TRUE(are_same_cells(start, plain));
 }
 
-TEST(SplitTable, ErrorsReportOriginalRowNumbers) {
-  const std::vector<Table> parts =
-      split_table(table_of("7,0\n8,1\nelm,0\n9,1\n"), {{3, 0}, {2, 1}});
-  EXPECT_THAT(column_strings(parts[0], 0), testing::ElementsAre("9", "7"));
-  EXPECT_THAT(
-      formats::error_of([&] { return Encoder::plain(1, 1).encode(parts[1], std::vector{0U}); }),
-      testing::HasSubstr("has 'elm' in row 3"));
+TEST(SelectRows, ErrorsReportTheOriginsOfRows) {
+  Table part = select_rows(table_of("7,0\n8,1\nelm,0\n9,1\n"), std::vector{0U, 2U});
+  EXPECT_THAT(column_strings(part, 0), testing::ElementsAre("7", "elm"));
+  set_origins(part, std::make_shared<RowOrigins>(RowOrigins{{{0, 1}, {0, 3}}, {{0, "a.csv"}}}));
+  EXPECT_THAT(formats::error_of([&] { return Encoder::plain(1, 1).encode(part, std::vector{1U}); }),
+              testing::HasSubstr("has 'elm' in line 3 of a.csv"));
 }
 
 }  // namespace

@@ -217,7 +217,7 @@ TEST(Encoder, TreatsRareInvalidDatesAsMissing) {
     ASSERT_EQ(schema.columns[0].type, ColumnType::kDate) << odd;
     EXPECT_EQ(schema.columns[0].maximum, "12/12/2024");
     EXPECT_THAT(lines_for(schema.warnings),
-                testing::Contains(testing::HasSubstr("dates, such as '" + odd + "', in 1 of")));
+                testing::Contains(testing::HasSubstr("dates in 1 of its rows, such as '" + odd)));
     normalize_dates(table, schema);
     const Encoder encoder =
         Encoder::from_text(Encoder::fitted(table, schema, all_rows(table), {}).text());

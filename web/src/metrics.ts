@@ -26,8 +26,8 @@ const NAMES: Record<string, string> = {
   r2: "R²",
 };
 
-/** Fine-tuning reports its selection metric M as frozen_M and fine_tuned_M. */
-export const baseMetric = (metric: string) => metric.replace(/^(frozen|fine_tuned)_/, "");
+/** A metric M may also be reported as frozen_M and fine_tuned_M, or as unrepeated_M. */
+export const baseMetric = (metric: string) => metric.replace(/^(frozen|fine_tuned|unrepeated)_/, "");
 
 export const metricName = (metric: string) => NAMES[metric] ?? words(metric);
 export const isPercentage = (metric: string) => /accuracy$|^(error|mape)$/.test(baseMetric(metric));

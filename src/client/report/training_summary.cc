@@ -42,6 +42,21 @@ std::string other_scores_text(const Metrics& metrics, const std::string& chosen)
                      metrics.contains("class_offsets") ? ", with tuned class offsets" : "");
 }
 
+/// Formats the scores on the validation rows whose features occur only once, if there are any.
+std::string unrepeated_scores_text(const Metrics& metrics) {
+  constexpr std::string_view kPrefix = "unrepeated_";
+  std::vector<std::string> parts;
+  for (const auto& [name, value] : metrics) {
+    if (name.starts_with(kPrefix) && name != "unrepeated_rows") {
+      parts.push_back(named_score_text({{name.substr(kPrefix.size()), value}}));
+    }
+  }
+  return parts.empty() ? ""
+                       : fmt::format("on {:.0f} rows that do not repeat: {}",
+                                     metrics.at("unrepeated_rows"),
+                                     fmt::join(parts, ", "));
+}
+
 }  // namespace
 
 void write_scores(const FollowedJob& job, const Console& console) {
@@ -55,6 +70,10 @@ void write_scores(const FollowedJob& job, const Console& console) {
     console.print_line(other_scores_text(metrics, board.metric));
   } else if (!metrics.empty()) {
     console.print_line(metrics_text(metrics));
+  }
+  if (const std::string line = unrepeated_scores_text(metrics);
+      !line.empty() && !job.is_positional) {
+    console.print_line(line);
   }
   if (const std::string comparison = fine_tuning_text(metrics); !comparison.empty()) {
     console.print_line(comparison);

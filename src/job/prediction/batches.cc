@@ -11,6 +11,7 @@
 #include "job/task_output.h"
 #include "model/formats/item_shard.h"
 #include "model/formats/shard_blob.h"
+#include "protocol/items.h"
 #include "protocol/row_mark.h"
 #include "protocol/worker_faults.h"
 
@@ -111,6 +112,33 @@ Task batch_task(const std::shared_ptr<const JobSpecification>& specification,
   if (model.backbone) {
     task.items = prediction_retry(model.layout);
   }
+  return task;
+}
+
+Task embedding_task(const SourcePlan& plan, std::vector<FileContent> items) {
+  const auto rows = static_cast<std::uint32_t>(items.size());
+  ServedModel model;
+  model.layout = embedding_layout(plan.backbone_info.embedding);
+  model.backbone = plan.backbone_info;
+  Task task = {.key = {},
+               .input = {.operation = Operation::kEmbed,
+                         .weights = {plan.backbone.value(), nullptr},
+                         .embeds_for_training = true},
+               .rows = rows,
+               .output_bytes_max = rows * model.layout.row_bytes(),
+               .items = prediction_retry(model.layout)};
+  task.prepare = [items = std::move(items)](TaskInput& input, const BlobLoader& load) {
+    ExtentReader reader(load);
+    ItemBatch batch;
+    for (const FileContent& item : items) {
+      batch.add({reader.read(item, kItemBytesMax + 1)});
+    }
+    input.batch_owner = share_bytes(std::move(batch.records));
+    input.batch = {ElementType::kItem, batch.rows, 1, *input.batch_owner};
+  };
+  task.verify = [model, rows](const TaskResult& result) {
+    return predictions_defect(model, rows, *result.output.bytes);
+  };
   return task;
 }
 

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "job/task.h"
+#include "protocol/file_content.h"
 #include "protocol/job_specification.h"
 
 namespace gradmill::job {
@@ -44,6 +45,9 @@ class BatchCutter {
 [[nodiscard]] Task batch_task(const std::shared_ptr<const JobSpecification>& specification,
                               TaskKey key,
                               const Batch& batch);
+
+/// Returns a task without a key that embeds `items` for training, with the backbone of `plan`.
+[[nodiscard]] Task embedding_task(const SourcePlan& plan, std::vector<FileContent> items);
 
 /// The predictions of consecutive batches.
 struct MergedBatches {

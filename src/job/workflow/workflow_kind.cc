@@ -1,16 +1,26 @@
 #include "job/workflow/workflow_kind.h"
 
+#include <deque>
 #include <map>
 #include <utility>
 
 #include <fmt/format.h>
 
+#include "base/diagnostic.h"
 #include "base/spilled_bytes.h"
+#include "job/planted.h"
 #include "job/task_output.h"
-#include "job/workflow/reading_kind.h"
+#include "protocol/job_status.h"
 
 namespace gradmill::job {
 namespace {
+
+// This entry counts the starts of the current computation. Data that exhausts the executor's memory
+// would otherwise crash it again after every restart.
+constexpr std::uint32_t kStartsEntry = 0;
+constexpr int kStartsMax = 20;
+
+constexpr std::size_t kOpenTasksMax = 1024;
 
 /// Gives `output` its digest and stores it. Returns its pin.
 std::shared_ptr<void> store_output(Blob& output, Preparer& preparer) {
@@ -21,50 +31,119 @@ std::shared_ptr<void> store_output(Blob& output, Preparer& preparer) {
   return preparer.store(output);
 }
 
-class WorkflowKind final : public ReadingKind {
+class WorkflowKind final : public Kind {
  public:
   WorkflowKind(const Definition& definition,
                const DurableState& state,
                std::shared_ptr<Preparer> preparer)
-      : ReadingKind(state),
-        specification_(definition.specification),
+      : specification_(definition.specification),
         preparer_(std::move(preparer)),
-        outputs_(state.outputs) {}
+        summary_(state.summary),
+        outputs_(planted("embeddings-forgotten") ? decltype(outputs_)() : state.outputs) {
+    if (state.entries.contains(kStartsEntry)) {
+      starts_ = std::stoi(state.entries.at(kStartsEntry).document);
+    }
+  }
 
   void handle(Event event, TimePoint /*now*/, Effects& effects) override {
     if (const auto* const start = std::get_if<Started>(&event)) {
-      started(*start);
-      advance_if_idle(effects);
+      // Only restarts of the executor count, so a job that a user resumes has all its starts again.
+      starts_ = start->follows_restart ? starts_ : 0;
+      proceed(effects);
     } else if (const auto* const task = std::get_if<TaskFinished>(&event)) {
       store_result(task->key, task->result.output, effects);
+    } else if (std::holds_alternative<TaskDiverged>(event)) {
+      effects.outcome = Outcome{false, "internal", "nodes reported that a stage diverged"};
     } else if (std::holds_alternative<Committed>(event)) {
-      acknowledged(effects);
+      const Then then = std::move(on_durable_.front());
+      on_durable_.pop_front();
+      then(effects);
     }
   }
 
   [[nodiscard]] Progress progress() const override {
-    Progress work = ReadingKind::progress();
-    work.tasks = open_.empty() ? 0 : step_tasks_;
-    work.tasks_done = work.tasks - static_cast<std::uint32_t>(open_.size());
-    return work;
+    const std::uint64_t total = summary_.rows + summary_.items;
+    const auto tasks = static_cast<std::uint32_t>(open_.empty() ? 0 : step_->tasks.size());
+    return {.tasks_done = open_.empty() ? 0 : static_cast<std::uint32_t>(started_ - open_.size()),
+            .tasks = tasks,
+            .fraction = fraction_of(summary_.rows_done + summary_.items_done, total),
+            .is_steady = total > 0};
   }
 
   [[nodiscard]] std::string task_name(TaskKey key) const override {
-    return fmt::format("task {} of the stage '{}'", key.shard + 1, stage_);
+    return stage_.empty() ? fmt::format("batch {} of the embeddings", key.shard + 1)
+                          : fmt::format("task {} of the stage '{}'", key.shard + 1, stage_);
   }
 
  private:
-  void advance_if_idle(Effects& effects) {
+  using Then = std::function<void(Effects&)>;
+
+  /// Adds a commit of the summary. Later steps load what it stores, so `then` waits until it is
+  /// durable.
+  Commit& commit(Effects& effects, Then then) {
+    on_durable_.push_back(std::move(then));
+    return effects.commits.emplace_back(Commit{summary_});
+  }
+
+  /// Starts further tasks of the current step or, once all are durable, the next step.
+  void proceed(Effects& effects) {
+    for (; started_ < step_->tasks.size() && open_.size() < kOpenTasksMax; ++started_) {
+      Task& task = step_->tasks[started_];
+      open_[task.key] = task.rows;
+      stage_ = task.input.stage;
+      effects.tasks.push_back(std::move(task));
+    }
     if (open_.empty()) {
-      count_start(effects, [this](Effects& later) { advance(later); });
+      count_start(effects);
+    } else if (step_->on_results && unreported_.size() >= step_->results_per_call) {
+      read_data(effects,
+                [report = step_->on_results, results = std::exchange(unreported_, {})](
+                    const BlobLoader& load, const std::stop_token& /*stop*/) -> Then {
+                  report(results, load);
+                  return [](Effects& /*later*/) {};
+                });
     }
   }
 
+  /// Calls advance(), unless it has been started too often without a result.
+  void count_start(Effects& effects) {
+    if (++starts_ <= kStartsMax) {
+      commit(effects, [this](Effects& later) { advance(later); }).entries[kStartsEntry] =
+          Entry{std::to_string(starts_)};
+      return;
+    }
+    commit(effects, [](Effects& /*later*/) {}).entries[kStartsEntry] = std::nullopt;
+    effects.outcome =
+        Outcome{false,
+                "interrupted",
+                fmt::format("the coordinator stopped {} times while it read the data; if it ran "
+                            "out of memory, train on a local copy of the data",
+                            kStartsMax)};
+  }
+
+  /// Runs `work` as a computation, and then what it returns. Bad data fails the job.
+  static void read_data(
+      Effects& effects,
+      const std::function<Then(const BlobLoader&, const std::stop_token&)>& work) {
+    const auto run = [work](const BlobLoader& load, const std::stop_token& stop) -> Continuation {
+      try {
+        return [then = work(load, stop)](TimePoint /*now*/, Effects& later) { then(later); };
+      } catch (const Error& error) {
+        if (error.code() != ErrorCode::kInvalidInput) {
+          throw;
+        }
+        const Outcome outcome = {false, kInvalidInputReason, encode_diagnostic(error.diagnostic())};
+        return [outcome](TimePoint /*now*/, Effects& later) { later.outcome = outcome; };
+      }
+    };
+    effects.computations.push_back({.run = run, .reads_data = true});
+  }
+
   void advance(Effects& effects) {
-    const DurableState state = {.summary = summary(), .outputs = outputs_};
+    const DurableState state = {.summary = summary_, .outputs = outputs_};
     read_data(effects,
               [this, state, job = specification_, preparer = preparer_](
-                  const BlobLoader& load, const std::stop_token& stop) -> Step {
+                  const BlobLoader& load, const std::stop_token& stop) -> Then {
                 const auto step =
                     std::make_shared<WorkflowStep>(preparer->advance(*job, state, load, stop));
                 std::vector<std::shared_ptr<void>> pins;
@@ -72,31 +151,29 @@ class WorkflowKind final : public ReadingKind {
                   pins.push_back(store_output(output, *preparer));
                 }
                 return [this, step, pins](Effects& later) {
-                  summary() = step->commit.summary;
+                  summary_ = step->commit.summary;
                   Commit& change =
-                      commit(later, [this, step, pins](Effects& last) { perform(*step, last); });
+                      commit(later, [this, step, pins](Effects& last) { perform(step, last); });
                   change = step->commit;
                   if (!change.successor) {
-                    reset_starts(change);
+                    starts_ = 0;
+                    change.entries[kStartsEntry] = std::nullopt;
                   }
                 };
               });
   }
 
   /// Continues a step whose commit is durable.
-  void perform(WorkflowStep& step, Effects& effects) {
-    for (const auto& [key, output] : step.commit.outputs) {
+  void perform(std::shared_ptr<WorkflowStep> step, Effects& effects) {
+    for (const auto& [key, output] : std::exchange(step->commit.outputs, {})) {
       outputs_[key] = output.ref;
     }
-    step_tasks_ = static_cast<std::uint32_t>(step.tasks.size());
-    for (Task& task : step.tasks) {
-      open_[task.key] = step.counts_rows ? task.rows : 0;
-      stage_ = task.input.stage;
-      effects.tasks.push_back(std::move(task));
-    }
-    effects.outcome = step.outcome;
-    if (!step.outcome) {
-      advance_if_idle(effects);
+    step_ = std::move(step);
+    started_ = 0;
+    unreported_.clear();
+    effects.outcome = step_->outcome;
+    if (!step_->outcome) {
+      proceed(effects);
     }
   }
 
@@ -107,11 +184,13 @@ class WorkflowKind final : public ReadingKind {
       Blob output = result;
       const std::shared_ptr<void> pin = store_output(output, *preparer);
       return [this, key, output, pin](TimePoint /*now*/, Effects& later) {
-        summary().rows_done += open_.at(key);
-        outputs_[output_key(key)] = output.ref;
-        const auto on_durable = [this, key, pin](Effects& last) {
+        if (step_->counted != nullptr) {
+          summary_.*step_->counted += open_.at(key);
+        }
+        const auto on_durable = [this, key, pin, ref = output.ref](Effects& last) {
+          outputs_[output_key(key)] = unreported_[key.shard] = ref;
           open_.erase(key);
-          advance_if_idle(last);
+          proceed(last);
         };
         commit(later, on_durable).outputs[output_key(key)] = output;
       };
@@ -121,9 +200,15 @@ class WorkflowKind final : public ReadingKind {
 
   const std::shared_ptr<const JobSpecification> specification_;
   const std::shared_ptr<Preparer> preparer_;
+  Summary summary_;
   std::map<std::uint64_t, BlobRef> outputs_;
-  std::map<TaskKey, std::uint64_t> open_;  // The rows to count for each task that is not durable.
-  std::uint32_t step_tasks_ = 0;
+  int starts_ = 0;
+  std::deque<Then> on_durable_;  // For each unacknowledged commit.
+
+  std::shared_ptr<WorkflowStep> step_ = std::make_shared<WorkflowStep>();
+  std::size_t started_ = 0;                // The step's tasks that the executor has received.
+  std::map<TaskKey, std::uint64_t> open_;  // The rows of those that are not durable.
+  TaskOutputs unreported_;                 // For WorkflowStep::on_results.
   std::string stage_;
 };
 

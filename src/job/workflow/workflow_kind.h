@@ -1,4 +1,4 @@
-// Jobs that process tables in steps of parallel tasks.
+// Jobs that process raw data in steps of parallel tasks.
 #pragma once
 
 #include <memory>

@@ -10,6 +10,7 @@
 #include "ml/predictor.h"
 #include "model/evaluation/trained_model.h"
 #include "model/formats/shard_blob.h"
+#include "protocol/row_mask.h"
 
 namespace gradmill::evaluation {
 namespace {
@@ -28,7 +29,12 @@ class RowScorer {
                                      rows,
                                      problem_.is_multi_label,
                                      specification.training().positive_class),
-                .decision = std::move(decision)} {}
+                .decision = std::move(decision)},
+        unrepeated_rows_(specification.training().table.unrepeated_rows) {
+    if (!unrepeated_rows_.empty()) {
+      result_.unrepeated = result_.scores;
+    }
+  }
 
   void add_out_of_fold(const ml::HeldOut& held_out, const TrainingPlan& plan) {
     const std::size_t width = problem_.outputs;
@@ -40,7 +46,8 @@ class RowScorer {
         const auto label = static_cast<std::uint32_t>(held_out.truth[row]);
         add_class(label,
                   outputs,
-                  label < plan.class_weights.size() ? weight / plan.class_weights[label] : weight);
+                  label < plan.class_weights.size() ? weight / plan.class_weights[label] : weight,
+                  held_out.rows[row]);
       } else {
         add_targets({&held_out.truth[row * width], width}, outputs, weight, held_out.rows[row]);
       }
@@ -67,10 +74,10 @@ class RowScorer {
       for (std::size_t row = 0; row < chunk.rows; ++row) {
         const std::span<const double> outputs(&all[row * width], width);
         const double weight = chunk.weights.empty() ? 1 : chunk.weights[row];
+        const std::size_t index = (done + row) * shards_ + number;
         if (chunk.target_count == 0) {
-          add_class(chunk.labels[row], outputs, weight);
+          add_class(chunk.labels[row], outputs, weight, index);
         } else {
-          const std::size_t index = (done + row) * shards_ + number;
           add_targets({&chunk.targets[row * width], width}, outputs, weight, index);
         }
       }
@@ -80,9 +87,20 @@ class RowScorer {
   [[nodiscard]] Measurement finish() { return std::move(result_); }
 
  private:
-  void add_class(std::uint32_t label, std::span<const double> probabilities, double weight) {
+  /// Passes `outcome` to Scores::add(). `index` is that of ml::HeldOut::rows.
+  void score(std::size_t index, const auto&... outcome) {
+    result_.scores.add(outcome...);
+    if (mask_has_row(unrepeated_rows_, index)) {
+      result_.unrepeated->add(outcome...);
+    }
+  }
+
+  void add_class(std::uint32_t label,
+                 std::span<const double> probabilities,
+                 double weight,
+                 std::size_t index) {
     if (std::isnan(probabilities.front())) {
-      result_.scores.add(label, problem_.outputs, {}, weight);
+      score(index, label, problem_.outputs, std::span<const double>(), weight);
       return;
     }
     if (ml::HeldOut& sample = result_.sample;
@@ -91,7 +109,7 @@ class RowScorer {
       sample.weights.push_back(static_cast<float>(weight));
       sample.outputs.insert(sample.outputs.end(), probabilities.begin(), probabilities.end());
     }
-    result_.scores.add(label, result_.decision.choose(probabilities), probabilities, weight);
+    score(index, label, result_.decision.choose(probabilities), probabilities, weight);
   }
 
   /// Returns whether the standardized targets fit the kernel's precision. Per-round validation
@@ -119,7 +137,7 @@ class RowScorer {
       sample.weights.push_back(static_cast<float>(weight));
       sample.outputs.insert(sample.outputs.end(), predicted.begin(), predicted.end());
     }
-    result_.scores.add(targets, predicted, weight);
+    score(index, targets, predicted, weight);
   }
 
   const ml::Problem problem_;
@@ -128,6 +146,7 @@ class RowScorer {
   const bool tunes_decision_;
   const std::uint64_t sample_stride_;
   Measurement result_;
+  const std::string_view unrepeated_rows_;
 };
 
 Measurement measure_with(const ml::Decision& decision,

@@ -16,6 +16,7 @@ struct Measurement {
   std::uint64_t rows_left_out = 0;  ///< Regression rows whose target or prediction overflowed.
   ml::HeldOut sample{};             ///< Evenly spaced rows; of a classifier only if it is tuned.
   ml::Decision decision{};          ///< Made the predictions that were scored.
+  std::optional<ml::Scores> unrepeated{};  ///< Of TableOrigin::unrepeated_rows, if there are any.
 };
 
 /// Returns the decision of a job's model. It is tuned, if the plan asks for that, on an ensemble's

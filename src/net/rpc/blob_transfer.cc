@@ -14,7 +14,7 @@ namespace gradmill::rpc {
 namespace {
 
 // Senders recognise an out-of-order error by this suffix, so it is part of the wire protocol.
-constexpr std::string_view kOutOfOrder = " of a blob does not follow the last one";
+constexpr const char* kOutOfOrder = "chunk_out_of_order";
 
 // Growing a large buffer copies it and doubles the peak memory. The announced size is reserved
 // instead, once it is at most this multiple of what the peer has really sent.
@@ -70,7 +70,10 @@ void BlobReceiver::check(const BlobRef& blob, std::uint64_t offset, std::string_
         "a chunk of {} bytes is larger than the limit of {}", chunk.size(), kBlobChunkBytesMax));
   }
   if (offset != 0 && (blob_ != blob || offset != bytes_.size())) {
-    throw invalid_input(fmt::format("the chunk at byte {}{}", offset, kOutOfOrder));
+    throw invalid_input(Diagnostic{
+        .code = kOutOfOrder,
+        .message =
+            fmt::format("the chunk at byte {} of a blob does not follow the last one", offset)});
   }
   if (chunk.size() > blob.bytes - offset) {
     throw invalid_input("a chunk extends beyond the end of its blob");
@@ -106,7 +109,7 @@ void check_acknowledged(const BlobRef& blob, std::uint64_t expected, std::uint64
 }
 
 void check_same_connection(const Error& error) {
-  if (std::string_view(error.what()).ends_with(kOutOfOrder)) {
+  if (error.diagnostic().code == kOutOfOrder) {
     throw ClosedByServer("the connection was closed during an upload");
   }
 }

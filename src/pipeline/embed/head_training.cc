@@ -11,8 +11,9 @@
 #include "base/error.h"
 #include "base/formats/text.h"
 #include "pipeline/embed/backbone_source.h"
-#include "pipeline/encode/table_encoding.h"
+#include "pipeline/encode/partition_encoding.h"
 #include "pipeline/options/option_scope.h"
+#include "pipeline/workflow/table_workflow.h"
 #include "protocol/row_warnings.h"
 #include "protocol/worker_faults.h"
 
@@ -153,9 +154,9 @@ void check_image_set(const ImageSet& images, const TrainingOptions& options) {
   }
 }
 
-TablePlan plan_image_table(const Manifest& manifest,
-                           TrainingOptions options,
-                           const ItemEmbeddings& embeddings) {
+EncodedTable encode_image_table(const Manifest& manifest,
+                                TrainingOptions options,
+                                const ItemEmbeddings& embeddings) {
   const std::size_t split = manifest.training_images;
   FailedItems failed;
   DataSet data;
@@ -170,25 +171,25 @@ TablePlan plan_image_table(const Manifest& manifest,
     require_input(data.validation->rows() > 0,
                   "no validation image is readable, " + failed.example());
   }
-  const auto embedding_of = [&](const std::string& key) {
-    return embedding_at(embeddings, parse_digest(key).value_or(Digest()));
-  };
   options.columns.label = kHeadLabelColumn;
   options.columns.task = table::Task::kClassification;
   options.columns.types = {{kHeadImageColumn, table::ColumnType::kImage},
                            {kHeadLabelColumn, table::ColumnType::kCategory}};
-  TablePlan plan = plan_table(
-      std::move(data), std::move(options), {embeddings.backbone, embeddings.width, embedding_of});
-  TrainingJob& job = plan.job;
+  LocalStageRunner runner(1, options.stop);
+  Manifest parsed = {.limits = manifest.limits};
+  add_parsed_tables(std::move(data), std::bind_front(&StageRunner::keep, &runner), parsed);
+  EncodedTable encoded = encode_table(
+      {parsed, options, table::local_files(), embeddings.width, embeddings.backbone}, runner);
+  TablePlan& plan = encoded.plan;
 
   // The model takes images, so it does not describe the table that stood in for them.
-  TableOrigin& origin = job.specification.training().table;
+  TableOrigin& origin = plan.specification.training().table;
   origin.whole_images = true;
   origin.encoder.clear();
   origin.text_columns.clear();
-  job.schema.columns.front().most_frequent.clear();
+  plan.schema.columns.front().most_frequent.clear();
   if (manifest.unlabelled_images > 0) {
-    job.schema.warnings.push_back(
+    plan.schema.warnings.push_back(
         {.code = "missing_labels",
          .message = fmt::format("images skipped for lack of a class folder: {}",
                                 manifest.unlabelled_images)});
@@ -196,44 +197,62 @@ TablePlan plan_image_table(const Manifest& manifest,
   failed.unreadable.warn(
       "unreadable_items",
       "unreadable images (" + count_by_extension(failed.unreadable.names) + ") skipped",
-      job.schema);
-  failed.faulty.warn("worker_faults", "images skipped after every attempt failed", job.schema);
+      plan.schema);
+  failed.faulty.warn("worker_faults", "images skipped after every attempt failed", plan.schema);
   std::ranges::transform(
-      manifest.warnings, std::back_inserter(job.schema.warnings), decode_diagnostic);
+      manifest.warnings, std::back_inserter(plan.schema.warnings), decode_diagnostic);
   if (!manifest.files.ignored.empty()) {
-    job.schema.notes.push_back(ignored_files_note(manifest.files.ignored));
+    plan.schema.notes.push_back(ignored_files_note(manifest.files.ignored));
   }
-  warn_of_lost_classes(manifest, embeddings, job.schema);
-  return plan;
+  warn_of_lost_classes(manifest, embeddings, plan.schema);
+  return encoded;
 }
 
 TrainingJob make_image_training_job(const Manifest& manifest,
                                     const TrainingOptions& options,
                                     const ItemEmbeddings& embeddings) {
-  TrainingJob job = encode_planned_table(plan_image_table(manifest, options, embeddings));
+  const auto embedding_of = [&](std::string_view key) {
+    return embedding_at(embeddings, parse_digest(key).value_or(Digest()));
+  };
+  TrainingJob job =
+      join_partitions(encode_image_table(manifest, options, embeddings), options, embedding_of);
   finish_job(job, options);
   describe_embeddings(embeddings, job.schema);
   return job;
 }
 
-TrainingJob make_text_training_job(DataSet data,
-                                   TrainingOptions options,
+std::vector<FileContent> table_texts(const EncodedTable& encoded) {
+  std::vector<FileContent> texts;
+  for (const auto* const outputs : {&encoded.training, &encoded.validation}) {
+    for (const Blob& output : *outputs) {
+      const EncodedPartition partition(stage_result(output));
+      for (const std::string_view text : partition.texts) {
+        const auto offset = static_cast<std::uint64_t>(text.data() - output.bytes->data());
+        texts.push_back({{output.ref, offset, text.size()}});
+      }
+    }
+  }
+  texts.emplace_back();
+  return texts;
+}
+
+TrainingJob make_text_training_job(EncodedTable encoded,
+                                   const TrainingOptions& options,
                                    ItemEmbeddings embeddings) {
   const Digest empty = sha256("");
   bool uses_empty = false;
   FailedItems failed;
-  const auto embedding_of = [&](const std::string& value) {
-    const Item text = text_item(value);
-    Digest key = sha256(text.read());
+  const auto embedding_of = [&](std::string_view value) {
+    Digest key = sha256(value.substr(0, kItemBytesMax + 1));
     if (embeddings.errors.contains(key)) {
-      failed.add(text.name, embeddings.errors.at(key));
+      failed.add(text_item(std::string(value)).name, embeddings.errors.at(key));
       key = empty;
     }
     uses_empty = uses_empty || key == empty;
     return embedding_at(embeddings, key);
   };
-  TrainingJob job = plan_and_encode(
-      std::move(data), std::move(options), {embeddings.backbone, embeddings.width, embedding_of});
+  TrainingJob job = join_partitions(std::move(encoded), options, embedding_of);
+  finish_job(job, options);
   if (!uses_empty) {  // The note counts only the user's texts.
     embeddings.computed.erase(empty);
     embeddings.cached.erase(empty);

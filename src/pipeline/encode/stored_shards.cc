@@ -32,11 +32,6 @@ SharedBytes concatenate_on_disk(std::span<const formats::ShardView> parts) {
 
 }  // namespace
 
-Blob store_shard(const ml::Shard& shard) {
-  const SharedBytes bytes = share_or_spill(formats::encode_shard(shard));
-  return {{sha256(*bytes), bytes->size()}, bytes};
-}
-
 ml::Standardization full_standardization(std::span<const Blob> shards) {
   ml::Shard current;
   return ml::standardization_of(shards.size(), [&](std::size_t n) -> const ml::Shard& {
@@ -95,12 +90,19 @@ void use_robust_target_scale(ml::Standardization& all, std::span<const Blob> sha
 }
 
 Blob store_joined_shard(std::span<const formats::ShardView> parts) {
-  if (const SharedBytes mapped = concatenate_on_disk(parts)) {
-    return {{sha256(*mapped), mapped->size()}, mapped};
+  constexpr std::size_t kHeldBytesMax = std::size_t{8} << 20U;
+  std::size_t size = 0;
+  for (const formats::ShardView& part : parts) {
+    size += part.values.size();
   }
-  std::string shard;
-  formats::concatenate_shards(parts, [&](std::string_view bytes) { shard += bytes; });
-  return make_blob(std::move(shard));
+  SharedBytes shard = size > kHeldBytesMax ? concatenate_on_disk(parts) : nullptr;
+  if (shard == nullptr) {
+    std::string joined;
+    formats::concatenate_shards(parts, [&](std::string_view bytes) { joined += bytes; });
+    joined.shrink_to_fit();
+    shard = share_or_spill(std::move(joined));
+  }
+  return {{sha256(*shard), shard->size()}, shard};
 }
 
 }  // namespace gradmill::pipeline

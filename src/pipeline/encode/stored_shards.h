@@ -10,10 +10,7 @@
 
 namespace gradmill::pipeline {
 
-/// Serialises a shard into a blob that may be on disk; see share_or_spill().
-[[nodiscard]] Blob store_shard(const ml::Shard& shard);
-
-/// Returns the result of formats::concatenate_shards(), on disk if possible.
+/// Returns the result of formats::concatenate_shards(). A large one is on disk if possible.
 [[nodiscard]] Blob store_joined_shard(std::span<const formats::ShardView> parts);
 
 /// Computes the standardization of features and regression targets, decoding one shard at a time.

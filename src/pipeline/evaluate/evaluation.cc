@@ -98,8 +98,15 @@ std::vector<float> evaluation_weights(const table::Table& table,
   if (rows.empty()) {
     return {};
   }
-  const std::vector<double> weights = column_weights(column, rows);
-  return {weights.begin(), weights.end()};
+  double largest = 0;
+  for (const std::uint32_t row : rows) {
+    largest = std::max(largest, column.cells[row].number());
+  }
+  std::vector<float> weights(table.rows());
+  for (const std::uint32_t row : rows) {
+    weights[row] = stored_weight(column.cells[row].number() / largest);
+  }
+  return weights;
 }
 
 Diagnostic unweighted_warning(const std::string& column) {

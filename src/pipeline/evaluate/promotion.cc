@@ -11,10 +11,9 @@
 
 #include "base/error.h"
 #include "base/formats/text.h"
-#include "ml/parameter_bytes.h"
 #include "model/formats/shard_blob.h"
+#include "pipeline/encode/repeated_rows.h"
 #include "pipeline/evaluate/report.h"
-#include "pipeline/plan/split_warnings.h"
 #include "pipeline/read/idx_images.h"
 #include "table/read/read_table.h"
 
@@ -39,19 +38,6 @@ auto unless_absent(const Find& find) -> decltype(find()) try {
   return {};
 }
 
-/// Appends a hash of each row's features and targets.
-void append_row_keys(const ml::Shard& shard, RowKeys& keys) {
-  std::vector<double> values;
-  for (std::size_t row = 0; row < shard.rows; ++row) {
-    values.assign(
-        1, shard.labels.empty() ? shard.targets[row * shard.target_count] : shard.labels[row]);
-    for (std::size_t column = 0; column < shard.features; ++column) {
-      values.push_back(shard.value(row, column));
-    }
-    keys.push_back(std::hash<std::string>()(ml::bytes_from<double>(values)));
-  }
-}
-
 /// Returns the rows of `table` that the job of `version` trained on, or nullopt if they are
 /// unknown. The set is empty if chance explains the overlap, as in a table with few distinct rows.
 std::optional<std::set<std::uint32_t>> rows_seen_in_training(const PromotionSource& source,
@@ -71,21 +57,14 @@ std::optional<std::set<std::uint32_t>> rows_seen_in_training(const PromotionSour
   if (bytes > kSearchedBytesMax || rows.empty()) {
     return {};
   }
-  RowKeys training;
-  for (const BlobRef& shard : shards) {
-    append_row_keys(formats::decode_shard(*source.blob(shard).bytes), training);
-  }
-  std::ranges::sort(training);
-  RowKeys keys;
-  append_row_keys(signature.shard(table, rows), keys);
+  std::vector<Blob> training;
+  std::ranges::transform(shards, std::back_inserter(training), source.blob);
+  const Blob scored = make_blob(formats::encode_shard(signature.shard(table, rows)));
   std::set<std::uint32_t> seen;
-  for (std::size_t n = 0; n < rows.size(); ++n) {
-    if (std::ranges::binary_search(training, keys[n])) {
-      seen.insert(rows[n]);
-    }
+  for (const std::size_t index : find_leaked_rows(training, {&scored, 1}, rows.size()).leaked) {
+    seen.insert(rows[index]);
   }
-  std::ranges::sort(keys);
-  return leakage_warning(training, keys).empty() ? std::set<std::uint32_t>() : seen;
+  return seen;
 }
 
 /// Compares a candidate with an incumbent. Each method returns why they are not comparable, or ""

@@ -320,7 +320,7 @@ std::vector<Option> model_rows() {
        .help = "number of trailing columns to predict",
        .scopes = {&scope::kTables, &scope::kRegression},
        .excludes = "label",
-       .store = [](Target to, Value value) { to.target_count = value.integer(); }},
+       .store = [](Target to, Value value) { to.columns.trailing_targets = value.integer(); }},
       {.name = "classes",
        .type = OptionType::kInteger,
        .range = integer_range(1, formats::kClassesMax),

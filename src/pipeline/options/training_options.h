@@ -44,16 +44,13 @@ struct ClassWeights {
   return {.optimizer = ml::Optimizer::kAdam, .batch_size = 1, .schedule = ml::Schedule::kCosine};
 }
 
-/// The options from which plan_and_encode() builds a job.
+/// The options from which create_training_job() builds a job.
 struct TrainingOptions {
   OptionValues values;  ///< What parse_training_options() received.
   table::ReadOptions reading;
   table::SchemaOptions columns;
   /// The number of classes, if declared by the user. Labels are then integers in [0, classes).
   std::optional<std::uint32_t> classes;
-  /// Number of trailing columns used as regression targets, or 0 to take the label from the schema
-  /// options.
-  std::uint32_t target_count = 0;
   ClassWeights class_weights;
   std::string positive_class;  ///< A label; empty selects the rarer of two classes.
   std::string metric;          ///< Metric for model selection; empty selects the default.

@@ -123,7 +123,7 @@ class CandidateBuilder {
     rule_.learning_rate_fan_in = 100;
     rule_.smooth_start = has_classes() ? 0.7 : 0;
     rule_.members = fold_count();
-    rule_.output.link = data_.targets.is_multi_label ? ml::Link::kLogit : ml::Link::kIdentity;
+    rule_.output = default_output(data_, options_);
   }
 
   /// Sets what applies to compact rows, but not to heads.
@@ -135,16 +135,6 @@ class CandidateBuilder {
     rule_.embedding_rate = rule_.inputs.embedding_rows() > 0 ? kEmbeddingRate : 0;
     rule_.category_dropout = has_fields(InputEncoding::kEmbedding) ? 0.05 : 0;
     rule_.text_dropout = has_fields(InputEncoding::kBag) ? 0.5 : 0;
-    if (data_.targets.is_non_negative) {
-      rule_.output.lowest = 0;
-    }
-    if (data_.targets.is_skewed) {
-      // The gamma deviance would spend the network on telling tiny values from zero.
-      rule_.output.link = data_.targets.spans_magnitudes && !data_.targets.has_mass_at_floor
-                              ? ml::Link::kGamma
-                              : ml::Link::kLog;
-      rule_.output.highest = 2 * data_.targets.largest;  // Bounds exponential extrapolation.
-    }
   }
 
   void make_binned() {

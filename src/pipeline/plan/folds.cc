@@ -19,46 +19,6 @@
 namespace gradmill::pipeline {
 namespace {
 
-constexpr std::uint32_t kHoldOutParts = 5;
-
-/// Groups, numbered in order of first appearance.
-struct RowGroups {
-  std::vector<std::uint32_t> of_row;
-  std::vector<std::size_t> sizes;
-};
-
-RowGroups groups_of_keys(std::span<const std::uint64_t> keys) {
-  RowGroups groups;
-  std::unordered_map<std::uint64_t, std::uint32_t, SecretHash> numbers;
-  for (const std::uint64_t key : keys) {
-    const auto [entry, is_new] =
-        numbers.try_emplace(key, static_cast<std::uint32_t>(numbers.size()));
-    if (is_new) {
-      groups.sizes.push_back(0);
-    }
-    ++groups.sizes[entry->second];
-    groups.of_row.push_back(entry->second);
-  }
-  return groups;
-}
-
-RowGroups find_row_groups(const table::Column& column, std::span<const std::uint32_t> rows) {
-  std::vector<std::uint64_t> keys(rows.size());
-  std::ranges::transform(rows, keys.begin(), [&](std::uint32_t row) {
-    return std::bit_cast<std::uint64_t>(column.cells[row]);
-  });
-  RowGroups groups = groups_of_keys(keys);
-  if (groups.sizes.size() < 2) {
-    throw invalid_input(
-        Diagnostic{.code = "invalid_option",
-                   .option = "group",
-                   .column = column.name,
-                   .message = "column " + formats::in_quotes(column.name) +
-                              " has only one value; validation requires at least two groups"});
-  }
-  return groups;
-}
-
 /// The canonical row order sorts by label, so groups of equal size are stratified.
 std::vector<std::uint8_t> blocks_by_group(const RowGroups& groups, std::uint32_t folds) {
   const std::vector<std::uint8_t> of_group = balanced_blocks(groups.sizes, folds);
@@ -66,64 +26,6 @@ std::vector<std::uint8_t> blocks_by_group(const RowGroups& groups, std::uint32_t
   std::ranges::transform(
       groups.of_row, blocks.begin(), [&](std::uint32_t group) { return of_group[group]; });
   return blocks;
-}
-
-/// Returns, for each position in `hashes`, the first position with the same hash. Copies that would
-/// fill much of a fold stand alone, because a fold of one input cannot validate a model.
-std::vector<std::uint32_t> first_copies(const std::vector<std::uint64_t>& hashes) {
-  const std::size_t copies_max = std::max<std::size_t>(10, hashes.size() / 25);
-  std::vector<std::uint32_t> first(hashes.size());
-  std::iota(first.begin(), first.end(), 0U);
-  std::vector<std::uint32_t> order = first;
-  std::ranges::sort(order, {}, [&](std::uint32_t n) { return std::pair(hashes[n], n); });
-  for (std::size_t begin = 0, end = 1; end <= order.size(); ++end) {
-    if (end == order.size() || hashes[order[end]] != hashes[order[begin]]) {
-      for (std::size_t n = begin; n < end && end - begin <= copies_max; ++n) {
-        first[order[n]] = order[begin];
-      }
-      begin = end;
-    }
-  }
-  return first;
-}
-
-/// Deals the distinct inputs to the blocks in turn, which stratifies rows in canonical order.
-std::vector<std::uint8_t> blocks_by_input(const std::vector<std::uint32_t>& first,
-                                          std::uint32_t folds) {
-  std::vector<std::uint8_t> blocks(first.size());
-  for (std::uint32_t n = 0, dealt = 0; n < first.size(); ++n) {
-    blocks[n] = first[n] == n ? static_cast<std::uint8_t>(dealt++ % (2 * folds)) : blocks[first[n]];
-  }
-  return blocks;
-}
-
-/// Returns whether each row is held out, if hold_out() chooses among the distinct inputs.
-std::vector<bool> held_out_inputs(const std::vector<std::uint32_t>& first) {
-  std::vector<std::uint32_t> distinct;
-  for (std::uint32_t n = 0; n < first.size(); ++n) {
-    if (first[n] == n) {
-      distinct.push_back(n);
-    }
-  }
-  std::vector<bool> is_held(first.size());
-  for (const std::uint32_t n : hold_out(distinct)) {
-    is_held[n] = true;
-  }
-  for (std::size_t n = 0; n < first.size(); ++n) {
-    is_held[n] = is_held[first[n]];
-  }
-  return is_held;
-}
-
-void check_times_vary(const table::Column& column, const std::vector<double>& times) {
-  if (std::ranges::adjacent_find(times, std::not_equal_to()) == times.end()) {
-    throw invalid_input(
-        Diagnostic{.code = "invalid_option",
-                   .option = "time",
-                   .column = column.name,
-                   .message = "column " + formats::in_quotes(column.name) +
-                              " has only one value; validation requires earlier and later rows"});
-  }
 }
 
 std::optional<double> time_in_format(const table::Column& column,
@@ -150,35 +52,75 @@ std::optional<double> time_of_cell(const table::Column& column,
   return time_in_format(column, summary.date_format, cell);
 }
 
-std::uint32_t fold_count(const table::Table& table,
-                         const table::Schema& schema,
-                         std::span<const std::uint32_t> rows,
-                         std::uint32_t wanted) {
-  if (!schema.group) {
-    return wanted;
+RowGroups RowGroups::of_keys(std::span<const std::uint64_t> keys) {
+  RowGroups groups;
+  std::unordered_map<std::uint64_t, std::uint32_t, SecretHash> numbers;
+  for (const std::uint64_t key : keys) {
+    const auto [entry, is_new] =
+        numbers.try_emplace(key, static_cast<std::uint32_t>(numbers.size()));
+    if (is_new) {
+      groups.sizes.push_back(0);
+    }
+    ++groups.sizes[entry->second];
+    groups.of_row.push_back(entry->second);
   }
-  const std::size_t groups = find_row_groups(table.columns[*schema.group], rows).sizes.size();
-  return std::min(wanted, static_cast<std::uint32_t>(groups));
+  return groups;
+}
+
+RowGroups RowGroups::of_column(const table::Table& table,
+                               const table::Schema& schema,
+                               std::span<const std::uint32_t> rows) {
+  if (!schema.group) {
+    return {};
+  }
+  const table::Column& column = table.columns[*schema.group];
+  std::vector<std::uint64_t> keys(rows.size());
+  std::ranges::transform(rows, keys.begin(), [&](std::uint32_t row) {
+    return std::bit_cast<std::uint64_t>(column.cells[row]);
+  });
+  RowGroups groups = of_keys(keys);
+  if (groups.sizes.size() < 2) {
+    throw invalid_input(
+        Diagnostic{.code = "invalid_option",
+                   .option = "group",
+                   .column = column.name,
+                   .message = "column " + formats::in_quotes(column.name) +
+                              " has only one value; validation requires at least two groups"});
+  }
+  return groups;
+}
+
+std::uint32_t RowGroups::fold_count(std::uint32_t wanted) const {
+  return sizes.empty() ? wanted : std::min(wanted, static_cast<std::uint32_t>(sizes.size()));
+}
+
+TimePeriods time_periods(const table::Table& table,
+                         const table::Schema& schema,
+                         std::span<const std::uint32_t> rows) {
+  const table::Column& column = table.columns[schema.time.value()];
+  std::vector<double> times =
+      read_row_times(column, schema.columns[*schema.time].date_format, rows);
+  if (std::ranges::adjacent_find(times, std::not_equal_to()) == times.end()) {
+    throw invalid_input(
+        Diagnostic{.code = "invalid_option",
+                   .option = "time",
+                   .column = column.name,
+                   .message = "column " + formats::in_quotes(column.name) +
+                              " has only one value; validation requires earlier and later rows"});
+  }
+  return TimePeriods::of(std::move(times));
 }
 
 std::vector<std::uint8_t> assign_blocks(const table::Table& table,
                                         const table::Schema& schema,
                                         std::span<const std::uint32_t> rows,
-                                        std::uint32_t folds,
-                                        RepeatedRows repeats) {
-  if (schema.group) {
-    return blocks_by_group(find_row_groups(table.columns[*schema.group], rows), folds);
-  }
-  std::vector<std::uint8_t> blocks;
-  if (repeats == RepeatedRows::kShareFold) {
-    blocks = blocks_by_input(first_copies(input_hashes(table, schema, rows)), folds);
-  }
-  if (schema.time) {
-    const table::Column& column = table.columns[*schema.time];
+                                        const RowGroups& groups,
+                                        std::uint32_t folds) {
+  std::vector<std::uint8_t> blocks = blocks_by_group(groups, folds);
+  if (schema.time && !schema.group) {
+    const TimePeriods periods = time_periods(table, schema, rows);
     const std::vector<double> times =
-        read_row_times(column, schema.columns[*schema.time].date_format, rows);
-    check_times_vary(column, times);
-    const TimePeriods periods = TimePeriods::of(times);
+        read_row_times(table.columns[*schema.time], schema.columns[*schema.time].date_format, rows);
     const std::vector<std::uint8_t> untimed = std::exchange(blocks, {});
     for (std::size_t n = 0; n < times.size(); ++n) {
       blocks.push_back(periods.block(times[n], folds, untimed.empty() ? n : untimed[n]));
@@ -187,47 +129,41 @@ std::vector<std::uint8_t> assign_blocks(const table::Table& table,
   return blocks;
 }
 
-std::vector<std::vector<std::uint32_t>> assign_shards(const table::Table& table,
-                                                      const table::Schema& schema,
-                                                      std::span<const std::uint32_t> rows,
-                                                      std::size_t shards,
-                                                      RepeatedRows repeats) {
-  std::vector<std::uint32_t> first = model::rows_from(0, rows.size());
-  if (schema.group) {
-    const RowGroups groups = find_row_groups(table.columns[*schema.group], rows);
-    first = first_copies({groups.of_row.begin(), groups.of_row.end()});
-  } else if (repeats == RepeatedRows::kShareFold) {
-    first = first_copies(input_hashes(table, schema, rows));
-  }
-  std::vector<std::vector<std::uint32_t>> positions(shards);
-  for (std::uint32_t n = 0; n < first.size(); ++n) {
+std::vector<std::vector<std::uint32_t>> assign_shards(std::size_t rows,
+                                                      const RowGroups& groups,
+                                                      std::size_t shards) {
+  const std::size_t group_rows_max = std::max<std::size_t>(10, rows / 25);
+  std::vector<std::uint32_t> first_rows;  // Of each group.
+  std::vector<std::vector<std::uint32_t>> indices(shards);
+  for (std::uint32_t n = 0; n < rows; ++n) {
+    std::uint32_t first = n;
+    if (!groups.sizes.empty()) {
+      const std::uint32_t group = groups.of_row[n];
+      first_rows.resize(std::max<std::size_t>(first_rows.size(), group + 1), n);
+      first = groups.sizes[group] <= group_rows_max ? first_rows[group] : n;
+    }
     // Blocks are dealt in turn too, so each turn starts at a random shard.
-    positions[(ml::SplitMix64(first[n] / shards).next() + first[n]) % shards].push_back(n);
+    indices[(ml::SplitMix64(first / shards).next() + first) % shards].push_back(n);
   }
-  std::erase(positions, std::vector<std::uint32_t>());
-  return positions;
+  std::erase(indices, std::vector<std::uint32_t>());
+  return indices;
 }
 
 std::vector<std::uint32_t> hold_out_fold(const table::Table& table,
                                          const table::Schema& schema,
                                          std::vector<std::uint32_t>& rows,
-                                         RepeatedRows repeats) {
-  std::vector<bool> is_held;
-  if (schema.group || schema.time) {
-    const std::uint32_t folds = fold_count(table, schema, rows, kHoldOutParts);
-    for (const std::uint8_t block : assign_blocks(table, schema, rows, folds, repeats)) {
-      // Fold 0 has the largest group, which may be most of the table.
-      is_held.push_back(schema.time ? block >= 2 * folds : block % folds == folds - 1);
-    }
-  } else if (repeats == RepeatedRows::kShareFold) {
-    is_held = held_out_inputs(first_copies(input_hashes(table, schema, rows)));
-  } else {
+                                         const RowGroups& groups) {
+  const std::uint32_t folds = groups.fold_count(kHoldOutParts);
+  const std::vector<std::uint8_t> blocks = assign_blocks(table, schema, rows, groups, folds);
+  if (blocks.empty()) {
     return hold_out(rows);
   }
   std::vector<std::uint32_t> kept;
   std::vector<std::uint32_t> held;
   for (std::size_t n = 0; n < rows.size(); ++n) {
-    (is_held[n] ? held : kept).push_back(rows[n]);
+    // Fold 0 has the largest group, which may be most of the table.
+    const bool is_held = schema.time ? blocks[n] >= 2 * folds : blocks[n] % folds == folds - 1;
+    (is_held ? held : kept).push_back(rows[n]);
   }
   rows = std::move(kept);
   return held;
@@ -265,9 +201,9 @@ std::vector<double> read_row_times(const table::Column& column,
           .option = "time",
           .column = column.name,
           .message =
-              fmt::format("column {} is missing or invalid in row {}; fill it in or remove the row",
+              fmt::format("column {} is missing or invalid in {}; fill it in or remove the row",
                           formats::in_quotes(column.name),
-                          row + 1)});
+                          column.row_name(row))});
     }
     times.push_back(*time);
   }

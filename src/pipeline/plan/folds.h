@@ -1,4 +1,4 @@
-// Validation splits that respect groups, time and repeated rows.
+// Validation splits that respect groups and time.
 #pragma once
 
 #include <cstdint>
@@ -7,11 +7,13 @@
 #include <string>
 #include <vector>
 
-#include "pipeline/plan/repeated_rows.h"
 #include "table/profile/schema.h"
 #include "table/table.h"
 
 namespace gradmill::pipeline {
+
+/// Training in rounds holds out one of this many parts of a table.
+inline constexpr std::uint32_t kHoldOutParts = 5;
 
 /// Returns "group COLUMN", "time COLUMN", or an empty string for a random split.
 [[nodiscard]] std::string split_name(const table::Schema& schema);
@@ -45,44 +47,56 @@ struct TimePeriods {
 [[nodiscard]] std::vector<std::uint8_t> balanced_blocks(std::span<const std::size_t> sizes,
                                                         std::uint32_t folds);
 
-/// Returns `wanted`, or the number of groups among `rows` if it is smaller. Rows with a missing
-/// group form one group. Throws Error(kInvalidInput) if there is only one group.
-[[nodiscard]] std::uint32_t fold_count(const table::Table& table,
+/// Rows that must share a fold, numbered in order of first appearance. Empty if there are none.
+struct RowGroups {
+  std::vector<std::uint32_t> of_row{};
+  std::vector<std::size_t> sizes{};
+
+  /// Groups the rows that have equal keys.
+  [[nodiscard]] static RowGroups of_keys(std::span<const std::uint64_t> keys);
+  /// Groups `rows` by the schema's group column, if it has one. Missing values form one group.
+  /// Throws Error(kInvalidInput) if there is only one group.
+  [[nodiscard]] static RowGroups of_column(const table::Table& table,
+                                           const table::Schema& schema,
+                                           std::span<const std::uint32_t> rows);
+
+  /// Returns `wanted`, or the number of groups if that is smaller.
+  [[nodiscard]] std::uint32_t fold_count(std::uint32_t wanted) const;
+};
+
+/// Returns the periods of `rows` by the schema's time column. Throws Error(kInvalidInput) if a time
+/// is missing or all are equal.
+[[nodiscard]] TimePeriods time_periods(const table::Table& table,
                                        const table::Schema& schema,
-                                       std::span<const std::uint32_t> rows,
-                                       std::uint32_t wanted);
+                                       std::span<const std::uint32_t> rows);
 
 /// Returns ml::Shard::blocks for `rows`, or nothing for a stratified split.
-/// `rows` must be in canonical order, and `folds` from 2 to fold_count().
+/// `rows` must be in canonical order, and `folds` from 2 to RowGroups::fold_count().
 ///
-/// Equal groups share a block. With a time column, the latest fifth is marked, and the blocks are
-/// interleaved periods if there are enough distinct times. Throws Error(kInvalidInput) if a time is
-/// missing or all are equal.
+/// Each of the `groups` gets one block. With a time column, the latest fifth is marked, and the
+/// blocks are interleaved periods if there are enough distinct times. Throws like time_periods().
 [[nodiscard]] std::vector<std::uint8_t> assign_blocks(const table::Table& table,
                                                       const table::Schema& schema,
                                                       std::span<const std::uint32_t> rows,
-                                                      std::uint32_t folds,
-                                                      RepeatedRows repeats = {});
+                                                      const RowGroups& groups,
+                                                      std::uint32_t folds);
 
-/// Deals `rows` to up to `shards` shards, and returns the positions in `rows` of each. Target
-/// statistics are cross-fitted by shard, so rows that share a fold also share a shard, unless they
-/// are many.
-[[nodiscard]] std::vector<std::vector<std::uint32_t>> assign_shards(
-    const table::Table& table,
-    const table::Schema& schema,
-    std::span<const std::uint32_t> rows,
-    std::size_t shards,
-    RepeatedRows repeats);
+/// Deals `rows` rows to up to `shards` shards, and returns the indices in each. Target statistics
+/// are cross-fitted by shard, so a group stays in one shard, unless it is large.
+[[nodiscard]] std::vector<std::vector<std::uint32_t>> assign_shards(std::size_t rows,
+                                                                    const RowGroups& groups,
+                                                                    std::size_t shards);
 
 /// Removes a validation set from `rows` and returns it: the latest fifth, whole groups, or the
-/// result of hold_out(). Throws like fold_count() and assign_blocks().
+/// result of hold_out(). Throws like assign_blocks().
 [[nodiscard]] std::vector<std::uint32_t> hold_out_fold(const table::Table& table,
                                                        const table::Schema& schema,
                                                        std::vector<std::uint32_t>& rows,
-                                                       RepeatedRows repeats = {});
+                                                       const RowGroups& groups);
 
 /// Returns warnings that suggest --group or --time with a column, which may be an ignored one.
-/// Examines a sample of `table`, whose rows must be in file order. Empty if either option is set.
+/// Examines some rows of `table`, which may be a sample and must be in file order.
+/// Empty if either option is set.
 [[nodiscard]] Diagnostics split_suggestions(const table::Table& table, const table::Schema& schema);
 
 }  // namespace gradmill::pipeline

@@ -34,9 +34,6 @@ double embedding_spread(std::span<const ml::Shard> shards,
 }  // namespace
 
 TrainingOptions with_head_recipe(const DataShape& data, TrainingOptions options) {
-  if (!options.uses_default_recipe()) {
-    return options;
-  }
   const auto preset = [&](const char* name, double value) {
     if (options.given.emplace(name).second) {
       ml::find_hyperparameter(name)->set(options.rule, value);

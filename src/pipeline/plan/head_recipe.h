@@ -9,8 +9,7 @@
 
 namespace gradmill::pipeline {
 
-/// Presets the hyperparameters that the user did not set, for plan_for(). Round-based training
-/// keeps its own presets.
+/// Presets the hyperparameters that the user did not set, for ensemble_recipe().
 [[nodiscard]] TrainingOptions with_head_recipe(const DataShape& data, TrainingOptions options);
 
 /// Makes `standardization` centre each embedding and scale it as a whole, which preserves the

@@ -16,12 +16,12 @@ struct FoldContent {
   bool is_recent = false;   ///< Whether it ends later than half of the folds.
 };
 
-void count_concentrated_classes(const TablePlan& plan,
+void count_concentrated_classes(const Planning& planning,
                                 std::span<const std::uint8_t> blocks,
                                 std::span<FoldContent> folds) {
   const std::vector<std::uint16_t> labels =
-      plan.signature.ground_truth(plan.data.training, plan.rows).labels;
-  std::vector<std::size_t> totals(plan.signature.labels.size() + 1);
+      planning.signature.ground_truth(planning.sample(), planning.rows).labels;
+  std::vector<std::size_t> totals(planning.signature.labels.size() + 1);
   std::vector<std::size_t> counts(totals.size() * folds.size());
   for (std::size_t n = 0; n < labels.size(); ++n) {
     ++totals[labels[n]];
@@ -59,24 +59,25 @@ auto cost_of_holding_out(const FoldContent& fold, std::size_t rows) {
 
 }  // namespace
 
-std::vector<std::uint8_t> choose_held_out_folds(TablePlan& plan,
-                                                std::span<const std::uint8_t> blocks) {
-  std::uint32_t& members = plan.job.specification.ensemble()->portfolio.members_max;
-  std::vector<FoldContent> folds(plan.network().members);
+std::vector<std::uint8_t> choose_held_out_folds(const Planning& planning,
+                                                std::span<const std::uint8_t> blocks,
+                                                ml::Portfolio& portfolio) {
+  std::uint32_t& members = portfolio.members_max;
+  std::vector<FoldContent> folds(portfolio.folds());
   if (members == 0 || members >= folds.size()) {
     return {};
   }
   for (const std::uint8_t block : blocks) {
     ++folds[block % folds.size()].rows;
   }
-  const table::Schema& schema = plan.job.schema;
-  if (!plan.signature.labels.empty()) {
-    count_concentrated_classes(plan, blocks, folds);
+  const table::Schema& schema = planning.schema;
+  if (!planning.signature.labels.empty()) {
+    count_concentrated_classes(planning, blocks, folds);
   }
   if (schema.time) {
-    const std::vector<double> times = read_row_times(plan.data.training.columns[*schema.time],
+    const std::vector<double> times = read_row_times(planning.sample().columns[*schema.time],
                                                      schema.columns[*schema.time].date_format,
-                                                     plan.rows);
+                                                     planning.rows);
     mark_recent_folds(times, blocks, folds);
   }
   std::vector<std::uint32_t> order = model::rows_from(0, folds.size());

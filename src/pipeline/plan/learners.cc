@@ -76,13 +76,14 @@ void check_learners(const DataShape& data, const TrainingOptions& options) {
 
 std::vector<ml::LearnerPtr> choose_learners(const DataShape& data,
                                             const TrainingOptions& options,
+                                            std::uint32_t folds,
                                             std::span<const ml::TrainingConfig> networks) {
   std::vector<ml::LearnerPtr> learners;
   if (uses_networks(options)) {
     learners = ml::mlp_portfolio(networks).candidates;
   }
   if (uses_trees(data, options)) {
-    for (ml::TreeConfig& config : tree_candidates(data, options, networks.front())) {
+    for (ml::TreeConfig& config : tree_candidates(data, options, folds)) {
       learners.push_back(std::make_shared<const ml::TreeLearner>(std::move(config)));
     }
   }
@@ -122,14 +123,6 @@ Diagnostics learner_notes(const DataShape& data, const TrainingOptions& options)
              .remedy = {"learners", "mlp,trees", "use {} to learn from them"}}};
   }
   return {};
-}
-
-void set_standardization(ml::Portfolio& portfolio, const ml::Standardization& moments) {
-  for (ml::LearnerPtr& candidate : portfolio.candidates) {
-    if (ml::LearnerPtr updated = candidate->with_moments(moments)) {
-      candidate = std::move(updated);
-    }
-  }
 }
 
 }  // namespace gradmill::pipeline

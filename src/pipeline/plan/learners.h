@@ -12,11 +12,11 @@ namespace gradmill::pipeline {
 /// ignore one of its options.
 void check_learners(const DataShape& data, const TrainingOptions& options);
 
-/// Returns the candidates of an ensemble. Trees share the problem, folds and link of the first of
-/// its `networks`.
+/// Returns the candidates of an ensemble with `folds` folds: its `networks`, trees, or both.
 [[nodiscard]] std::vector<ml::LearnerPtr> choose_learners(
     const DataShape& data,
     const TrainingOptions& options,
+    std::uint32_t folds,
     std::span<const ml::TrainingConfig> networks);
 
 /// Drops the last candidates if a model with `members` members of each would exceed the parameter
@@ -26,9 +26,5 @@ void check_learners(const DataShape& data, const TrainingOptions& options);
 
 /// Reports what choose_learners() leaves out.
 [[nodiscard]] Diagnostics learner_notes(const DataShape& data, const TrainingOptions& options);
-
-/// Replaces the standardization of the candidates.
-/// Candidates with an absolute loss keep their robust estimates.
-void set_standardization(ml::Portfolio& portfolio, const ml::Standardization& moments);
 
 }  // namespace gradmill::pipeline

@@ -77,7 +77,8 @@ std::optional<ml::OutputTransform> output_for_metric(const DataShape& data,
                                  : ml::OutputTransform{ml::Link::kMedian};
 }
 
-void choose_metric(TrainingJob& job,
+void choose_metric(JobSpecification& job,
+                   table::Schema& schema,
                    const TrainingOptions& options,
                    const std::vector<std::string>& labels,
                    const TargetProfile& targets) {
@@ -86,12 +87,12 @@ void choose_metric(TrainingJob& job,
   const bool is_named = !options.metric.empty();
   const Metric& metric = metric_by_name(
       is_named || options.class_weights.empty() ? options.metric : "balanced_accuracy", objective);
-  TrainingPlan& plan = job.specification.training();
+  TrainingPlan& plan = job.training();
   plan.metric = metric.name == metric_by_name("", objective).name ? "" : metric.name;
   plan.tunes_decision = is_named && metric.tunes_decision;
   if (labels.size() == 2) {
-    plan.positive_class = positive_class_index(job.schema, labels, options.positive_class);
-    job.schema.notes.push_back(
+    plan.positive_class = positive_class_index(schema, labels, options.positive_class);
+    schema.notes.push_back(
         {.code = "positive_class",
          .message = "the positive class is " + formats::in_quotes(labels[plan.positive_class])});
   } else if (!options.positive_class.empty()) {
@@ -99,14 +100,14 @@ void choose_metric(TrainingJob& job,
         "positive_class",
         fmt::format("a positive class requires two classes, but there are {}", labels.size()));
   }
-  if (EnsemblePlan* const ensemble = job.specification.ensemble()) {
+  if (EnsemblePlan* const ensemble = job.ensemble()) {
     ensemble->portfolio.goal = {options.metric, plan.positive_class, targets.spans_magnitudes};
   }
   if (targets.spans_magnitudes) {
-    job.schema.notes.push_back(wide_range_note(targets));
+    schema.notes.push_back(wide_range_note(targets));
   }
   if (options.metric == "mape" && !targets.is_non_negative) {
-    job.schema.warnings.push_back(
+    schema.warnings.push_back(
         {.code = "loss_differs_from_metric",
          .message = "the loss for mape needs positive targets, so training minimises the absolute "
                     "error; remove the negative targets, or change their sign"});

@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "pipeline/plan/recipe.h"
-#include "pipeline/plan/training_job.h"
 
 namespace gradmill::pipeline {
 
@@ -15,9 +14,10 @@ namespace gradmill::pipeline {
 [[nodiscard]] std::optional<ml::OutputTransform> output_for_metric(const DataShape& data,
                                                                    const std::string& metric);
 
-/// Sets the metric and the positive class of a planned job, and adds notes about them to its
-/// schema. Throws Error(kInvalidInput) if the options do not suit the task.
-void choose_metric(TrainingJob& job,
+/// Sets the metric and the positive class of a planned job, and adds notes about them to
+/// `schema`. Throws Error(kInvalidInput) if the options do not suit the task.
+void choose_metric(JobSpecification& job,
+                   table::Schema& schema,
                    const TrainingOptions& options,
                    const std::vector<std::string>& labels,
                    const TargetProfile& targets);

@@ -56,6 +56,22 @@ std::set<std::string_view> unclipped_columns(const table::Encoder& encoder) {
   return names;
 }
 
+/// Returns the training range of each target and unclipped feature.
+std::map<std::string, NumberSpan> checked_spans(const table::Table& training,
+                                                model::Rows rows,
+                                                const table::Encoder& encoder) {
+  std::set<std::string_view> names = unclipped_columns(encoder);
+  names.insert(encoder.header().targets.begin(), encoder.header().targets.end());
+  std::sort(rows.begin(), rows.end());  // Sequential access avoids cache misses.
+  std::map<std::string, NumberSpan> spans;
+  for (const table::Column& column : training.columns) {
+    if (names.contains(column.name)) {
+      spans[column.name] = span_of(column, rows);
+    }
+  }
+  return spans;
+}
+
 /// Returns whether `target` overflows a float even after standardization. Validation then excludes
 /// and reports the row itself. The width of `span` is an upper bound on the standard deviation.
 bool overflows_in_validation(table::Cell target, const NumberSpan& span, const RoundsPlan* plan) {
@@ -66,7 +82,7 @@ bool overflows_in_validation(table::Cell target, const NumberSpan& span, const R
 
 std::string describe_cell_location(const table::Column& column, std::uint32_t row) {
   return "column " + formats::in_quotes(column.name) + " has " +
-         column.format_cell(column.cells[row]) + " in row " + std::to_string(row + 1);
+         column.format_cell(column.cells[row]) + " in " + column.row_name(row);
 }
 
 }  // namespace
@@ -98,16 +114,7 @@ std::string exclude_validation_outliers(const table::Table& training,
     return "";
   }
   const std::set<std::string_view> features = unclipped_columns(encoder);
-  std::set<std::string_view> names = features;
-  names.insert(encoder.header().targets.begin(), encoder.header().targets.end());
-  model::Rows ordered = training_rows;
-  std::sort(ordered.begin(), ordered.end());  // Sequential access avoids cache misses.
-  std::map<std::string_view, NumberSpan> spans;
-  for (const table::Column& column : training.columns) {
-    if (names.contains(column.name)) {
-      spans[column.name] = span_of(column, ordered);
-    }
-  }
+  const std::map<std::string, NumberSpan> spans = checked_spans(training, training_rows, encoder);
   std::map<std::uint32_t, const table::Column*> outliers;
   std::set<std::uint32_t> overflowing;
   for (const table::Column& column : validation.columns) {
@@ -139,8 +146,14 @@ std::string exclude_validation_outliers(const table::Table& training,
   return line + "; these rows are excluded";
 }
 
-std::array<double, 2> inlier_bounds(const table::Column& column, const model::Rows& rows) {
-  return span_of(column, rows).bounds();
+std::map<std::string, std::array<double, 2>> inlier_bounds(const table::Table& training,
+                                                           const model::Rows& rows,
+                                                           const table::Encoder& encoder) {
+  std::map<std::string, std::array<double, 2>> bounds;
+  for (const auto& [name, span] : checked_spans(training, rows, encoder)) {
+    bounds[name] = span.bounds();
+  }
+  return bounds;
 }
 
 }  // namespace gradmill::pipeline

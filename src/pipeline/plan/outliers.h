@@ -33,9 +33,8 @@ namespace gradmill::pipeline {
                                                       const table::Encoder& encoder,
                                                       const RoundsPlan* plan);
 
-/// Returns the range outside which exclude_validation_outliers() finds outliers of a training
-/// column.
-[[nodiscard]] std::array<double, 2> inlier_bounds(const table::Column& column,
-                                                  const model::Rows& rows);
+/// Returns the range of each column outside which exclude_validation_outliers() finds outliers.
+[[nodiscard]] std::map<std::string, std::array<double, 2>> inlier_bounds(
+    const table::Table& training, const model::Rows& rows, const table::Encoder& encoder);
 
 }  // namespace gradmill::pipeline

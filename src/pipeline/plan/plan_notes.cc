@@ -7,8 +7,6 @@
 #include <fmt/core.h>
 
 #include "base/formats/text.h"
-#include "pipeline/plan/learners.h"
-#include "pipeline/plan/metric_choice.h"
 #include "protocol/model_metadata.h"
 
 namespace gradmill::pipeline {
@@ -72,30 +70,6 @@ Diagnostics merged_category_notes(const table::Encoder& encoder, const table::Sc
     }
   }
   return notes;
-}
-
-void add_plan_notes(TablePlan& plan) {
-  if (!plan.data.files.ignored.empty()) {
-    plan.note(ignored_files_note(plan.data.files.ignored));
-  }
-  for (Diagnostic& diagnostic : merged_category_notes(plan.signature.encoder, plan.job.schema)) {
-    plan.note(std::move(diagnostic));
-  }
-  std::ranges::move(learner_notes(plan.shape, plan.options),
-                    std::back_inserter(plan.job.schema.notes));
-  if (!plan.held_out.empty() && plan.job.schema.time) {
-    plan.warn({.code = "latest_rows_held_out",
-               .column = plan.job.schema.columns[*plan.job.schema.time].name,
-               .message = fmt::format("training in rounds only validates on the latest {} rows, so "
-                                      "the model misses any recent change",
-                                      plan.held_out.size()),
-               .remedy = {"strategy", "ensemble", "use {} to train on them too"}});
-  } else if (!plan.held_out.empty() && plan.repeats != RepeatedRows::kSpanFolds) {
-    plan.note(
-        {.code = "rows_held_out",
-         .message = std::to_string(plan.held_out.size()) + " rows are held out for validation",
-         .remedy = {.option = "validation", .advice = "use {} to supply your own"}});
-  }
 }
 
 Diagnostic recipe_note(const JobSpecification& job) {

@@ -5,14 +5,16 @@
 #include <utility>
 #include <vector>
 
+#include <fmt/core.h>
+
 #include "base/error.h"
 #include "ml/ensemble/portfolio.h"
 #include "ml/hyperparameters.h"
 #include "ml/learners/mlp/search.h"
 #include "pipeline/options/option_scope.h"
 #include "pipeline/plan/candidates.h"
+#include "pipeline/plan/learners.h"
 #include "pipeline/plan/metric_choice.h"
-#include "pipeline/plan/row_split.h"
 
 namespace gradmill::pipeline {
 namespace {
@@ -95,63 +97,6 @@ ml::Portfolio large_table_portfolio(const DataShape& data,
           .members_max = members};
 }
 
-Recipe ensemble_plan(const DataShape& data, const TrainingOptions& options) {
-  const std::vector<CandidateKind> kinds = candidate_kinds(data, options);
-  const bool compares = kinds.size() > 1;
-  // Text that is only noise, such as names, is easily overfitted, so some candidates ignore text.
-  DataShape without_text = data;
-  recode_fields(without_text.inputs, ml::InputEncoding::kBag, ml::InputEncoding::kIgnored);
-  std::vector<ml::TrainingConfig> rules;
-  for (const CandidateKind kind : kinds) {
-    const bool reads_text =
-        !compares || kind == CandidateKind::kShallow || kind == CandidateKind::kSelective;
-    rules.push_back(make_candidate(kind, reads_text ? data : without_text, options));
-  }
-
-  EnsemblePlan plan;
-  plan.portfolio = is_large(data) ? large_table_portfolio(data, options, rules)
-                                  : small_table_portfolio(data, options, rules);
-  plan.portfolio.is_temporal = !options.columns.time.empty();
-  return {{plan, {}}, std::move(rules), training_shard_count(data, options)};
-}
-
-RoundsPlan explicit_round_plan(const DataShape& data, const TrainingOptions& options) {
-  RoundsPlan plan;
-  plan.rule = options.rule;
-  plan.rule.topology = {{data.features, data.outputs}};
-  std::vector<std::uint32_t>& units = plan.rule.topology.units;
-  units.insert(units.begin() + 1, options.hidden.begin(), options.hidden.end());
-  plan.rule.objective = data.objective;
-  plan.server = options.server;
-  plan.rounds = options.rounds;
-  plan.validate_every = options.validate_every;
-  plan.early_stop = options.early_stop;
-  plan.keep_best = !options.shards_by_file();
-  const bool has_classes = ml::has_classes(data.objective);
-  if (!has_classes && !options.given.contains("label-smoothing")) {
-    plan.rule.label_smoothing = 0;
-  }
-  if (data.targets.is_multi_label) {
-    if (options.shards_by_file()) {
-      throw invalid_option("optimizer",
-                           "multi-label classification cannot use optimizer gd",
-                           {"task", "regression", "choose another optimiser, or use {}"});
-    }
-    plan.rule.output.link = ml::Link::kLogit;
-  }
-  if (const auto output = output_for_metric(data, options.metric);
-      output && !options.shards_by_file()) {
-    plan.rule.output = *output;
-  }
-  if (options.uses_preset_learning_rate) {
-    // Preset learning rates were tuned on eleven shards, whose gradient noise averages out.
-    // Regression needs a lower rate because its gradient, unlike that of softmax, is unbounded.
-    const auto shards = static_cast<double>(shard_count(data.rows, data.features));
-    plan.rule.learning_rate *= std::min(1.0, shards / 11) * (has_classes ? 1 : 0.1);
-  }
-  return plan;
-}
-
 }  // namespace
 
 void DataShape::set_columns(const table::Encoder& encoder) {
@@ -197,8 +142,8 @@ table::EncoderOptions encoder_options(const table::Schema& schema,
 
 void check_data_scopes(const DataShape& data,
                        const TrainingOptions& options,
-                       bool is_ensemble,
                        bool has_validation_data) {
+  const bool is_ensemble = options.uses_default_recipe();
   const OptionValues& values = options.values;
   const auto has = [&](ml::InputEncoding encoding) {
     return count_fields(data.inputs, encoding) > 0;
@@ -222,11 +167,67 @@ void apply_overrides(const TrainingOptions& options, ml::TrainingConfig& rule) {
   }
 }
 
-Recipe plan_for(const DataShape& data, const TrainingOptions& options) {
-  if (!options.uses_default_recipe()) {
-    return {{explicit_round_plan(data, options), {}}};
+void check_network_size(const ml::TrainingConfig& rule) {
+  const std::uint32_t features = std::max(rule.topology.features(), ml::row_width(rule));
+  if (features > ml::kUnitsMax) {
+    throw invalid_input(Diagnostic{
+        .code = "too_many_features",
+        .message = fmt::format(
+            "the columns encode to {} features, but the limit is {}", features, ml::kUnitsMax),
+        .remedy = {.option = "ignore", .advice = "use {} to exclude columns"}});
   }
-  return ensemble_plan(data, options);
+  if (ml::parameter_count(rule.topology) == 0) {
+    throw invalid_input(
+        fmt::format("a network with {} features and {} {} would have more than {} parameters; use "
+                    "fewer hidden units",
+                    features,
+                    rule.topology.outputs(),
+                    ml::has_classes(rule.objective) ? "classes" : "targets",
+                    ml::kParametersMax));
+  }
+}
+
+ml::OutputTransform default_output(const DataShape& data, const TrainingOptions& options) {
+  if (const auto output = output_for_metric(data, options.metric)) {
+    return *output;
+  }
+  const TargetProfile& targets = data.targets;
+  ml::OutputTransform output = {targets.is_multi_label ? ml::Link::kLogit : ml::Link::kIdentity};
+  if (data.inputs.empty()) {  // A head.
+    return output;
+  }
+  if (targets.is_non_negative) {
+    output.lowest = 0;
+  }
+  if (targets.is_skewed) {
+    // The gamma deviance would spend the model on telling tiny values from zero.
+    output.link =
+        targets.spans_magnitudes && !targets.has_mass_at_floor ? ml::Link::kGamma : ml::Link::kLog;
+    output.highest = 2 * targets.largest;  // Bounds exponential extrapolation.
+  }
+  return output;
+}
+
+EnsembleRecipe ensemble_recipe(const DataShape& data, const TrainingOptions& options) {
+  const std::vector<CandidateKind> kinds = candidate_kinds(data, options);
+  const bool compares = kinds.size() > 1;
+  // Text that is only noise, such as names, is easily overfitted, so some candidates ignore text.
+  DataShape without_text = data;
+  recode_fields(without_text.inputs, ml::InputEncoding::kBag, ml::InputEncoding::kIgnored);
+  std::vector<ml::TrainingConfig> rules;
+  for (const CandidateKind kind : kinds) {
+    const bool reads_text =
+        !compares || kind == CandidateKind::kShallow || kind == CandidateKind::kSelective;
+    rules.push_back(make_candidate(kind, reads_text ? data : without_text, options));
+  }
+  check_network_size(rules.front());
+
+  ml::Portfolio portfolio = is_large(data) ? large_table_portfolio(data, options, rules)
+                                           : small_table_portfolio(data, options, rules);
+  portfolio.is_temporal = !options.columns.time.empty();
+  portfolio.search = options.rule.search;
+  portfolio.candidates = choose_learners(data, options, rules.front().members, rules);
+  return {std::move(portfolio), std::move(rules), training_shard_count(data, options)};
 }
 
 std::size_t training_shard_count(const DataShape& data, const TrainingOptions& options) {

@@ -50,31 +50,31 @@ struct DataShape {
 /// Throws Error(kInvalidInput) for an option that would have no effect on this data and plan.
 void check_data_scopes(const DataShape& data,
                        const TrainingOptions& options,
-                       bool is_ensemble,
                        bool has_validation_data);
 
 /// Copies the hyperparameters that the user set to `rule`.
 void apply_overrides(const TrainingOptions& options, ml::TrainingConfig& rule);
 
-/// Returns Recipe::shards. Whole fits need no communication, so they are preferred until one slot
-/// would have to hold and pass over too many rows.
+/// Returns EnsembleRecipe::shards. Whole fits need no communication, so they are preferred until
+/// one slot would have to hold and pass over too many rows.
 [[nodiscard]] std::size_t training_shard_count(const DataShape& data,
                                                const TrainingOptions& options);
 
-/// A training plan without data.
-struct Recipe {
-  JobSpecification specification;
-  /// The candidates of an ensemble. They become learners once the data has completed them.
-  std::vector<ml::TrainingConfig> networks{};
-  /// The training shards of an ensemble. If there are several, each fit runs in rounds.
-  std::size_t shards = 1;
+/// Throws Error(kInvalidInput) if a network has too many features or parameters.
+void check_network_size(const ml::TrainingConfig& rule);
+
+/// Returns the link and the range of an ensemble's outputs, unless a candidate tries another link.
+[[nodiscard]] ml::OutputTransform default_output(const DataShape& data,
+                                                 const TrainingOptions& options);
+
+struct EnsembleRecipe {
+  ml::Portfolio portfolio;                     ///< Without a goal and standardization.
+  std::vector<ml::TrainingConfig> networks{};  ///< Those that suit the data, even if unused.
+  std::size_t shards = 1;  ///< The training shards. If there are several, each fit runs in rounds.
 };
 
-/// Chooses a job's network architecture, hyperparameters and training method, leaving the data
-/// references and standardization unset.
-///
-/// The job trains an ensemble, unless the user has configured the rounds of a single network.
-/// Hyperparameters that the user set override the automatic choices.
-[[nodiscard]] Recipe plan_for(const DataShape& data, const TrainingOptions& options);
+/// Chooses the candidates of an ensemble, and how they are compared. Hyperparameters that the user
+/// set override the automatic choices.
+[[nodiscard]] EnsembleRecipe ensemble_recipe(const DataShape& data, const TrainingOptions& options);
 
 }  // namespace gradmill::pipeline

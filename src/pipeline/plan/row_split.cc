@@ -13,9 +13,13 @@ model::Rows repeat_rows(const model::Rows& rows, std::size_t copies) {
   return repeated;
 }
 
-model::Rows hold_out(model::Rows& rows) {
+std::size_t hold_out_interval(std::size_t rows) {
   constexpr std::size_t kEnough = 50'000;
-  const std::size_t every = std::min(rows.size(), std::max<std::size_t>(5, rows.size() / kEnough));
+  return std::min(rows, std::max<std::size_t>(5, rows / kEnough));
+}
+
+model::Rows hold_out(model::Rows& rows) {
+  const std::size_t every = hold_out_interval(rows.size());
   model::Rows kept;
   kept.reserve(rows.size());
   model::Rows held;
@@ -34,15 +38,6 @@ std::size_t shard_count(std::size_t rows, std::size_t features) {
                   1 + rows * features * sizeof(float) / kBytes);
 }
 
-model::Rows encoder_sample(const model::Rows& rows) {
-  constexpr std::size_t kRows = 1'000'000;
-  model::Rows sample(std::min(rows.size(), kRows));
-  for (std::size_t n = 0; n < sample.size(); ++n) {
-    sample[n] = rows[n * rows.size() / sample.size()];
-  }
-  return sample;
-}
-
 std::vector<model::Rows> split_round_robin(const model::Rows& rows, std::size_t shards) {
   std::vector<model::Rows> all(shards);
   for (model::Rows& shard : all) {
@@ -54,13 +49,13 @@ std::vector<model::Rows> split_round_robin(const model::Rows& rows, std::size_t 
   return all;
 }
 
-std::vector<model::Rows> split_by_file(model::Rows rows, const table::Table& table) {
+std::vector<model::Rows> split_by_file(model::Rows rows,
+                                       const table::RowOrigins& origins,
+                                       std::size_t files) {
   std::sort(rows.begin(), rows.end());
-  std::vector<model::Rows> all;
-  auto first = rows.begin();
-  for (const std::size_t end : table.file_ends) {
-    const auto last = std::lower_bound(first, rows.end(), end);
-    all.emplace_back(std::exchange(first, last), last);
+  std::vector<model::Rows> all(files);
+  for (const std::uint32_t row : rows) {
+    all.at(origins.rows[row].file).push_back(row);
   }
   return all;
 }

@@ -1,6 +1,7 @@
-// Combines a weight column and class weights into one weight per row.
+// Sample weights and class weights.
 #pragma once
 
+#include <algorithm>
 #include <string_view>
 #include <vector>
 
@@ -9,31 +10,22 @@
 
 namespace gradmill::pipeline {
 
-struct RowWeights {
-  /// For each row of a table: in (0, 1] for the chosen rows, otherwise 0. Empty if unweighted.
-  std::vector<double> of_row{};
-  std::vector<double> of_class{};  ///< See TrainingPlan::class_weights.
-};
+/// Returns whether a row's weight in `column` is zero. Throws Error(kInvalidInput), naming the
+/// table as `data`, if it is not a non-negative number.
+[[nodiscard]] bool is_weightless(const table::Column& column,
+                                 std::uint32_t row,
+                                 std::string_view data);
 
-/// Returns RowWeights::of_row for a weight column, whose values in `rows` must be positive numbers.
-[[nodiscard]] std::vector<double> column_weights(const table::Column& column,
-                                                 const model::Rows& rows);
-
-/// Removes the `rows` whose weight in `column` is zero. Throws Error(kInvalidInput), naming the
-/// table as `data`, if a weight is not a non-negative number or all are zero.
+/// Removes the `rows` whose weight is zero. Throws like is_weightless(), and if all are zero.
 void remove_weightless_rows(const table::Column& column, model::Rows& rows, std::string_view data);
 
-/// Returns the weights of the training `rows`. Throws Error(kInvalidInput) for an unknown class.
-[[nodiscard]] RowWeights sample_weights(const table::Table& table,
-                                        const table::Schema& schema,
-                                        const model::Signature& signature,
-                                        const model::Rows& rows,
-                                        const TrainingOptions& options);
+/// Converts a positive weight of at most 1 to a float that is not zero.
+[[nodiscard]] inline float stored_weight(double weight) {
+  return static_cast<float>(std::max(weight, 1e-30));
+}
 
-/// Records the schema's weight column in `encoder`, or that there is none.
-void set_weight_column(table::Encoder& encoder, const table::Schema& schema);
-
-/// Returns RowWeights::of_class for classes whose sample weights have these `sums`.
+/// Returns TrainingPlan::class_weights for classes whose sample weights have these `sums`. Throws
+/// Error(kInvalidInput) for an unknown class.
 [[nodiscard]] std::vector<double> class_factors(const std::vector<std::string>& labels,
                                                 const ClassWeights& by_class,
                                                 const std::vector<double>& sums);

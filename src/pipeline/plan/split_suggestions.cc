@@ -17,19 +17,33 @@
 namespace gradmill::pipeline {
 namespace {
 
-constexpr std::size_t kSuggestionRowsMax = 8192;
 constexpr std::size_t kSuggestionRowsMin = 30;
 constexpr std::uint64_t kSuggestionValuesMin = 10;
+
+/// Returns whether a column's values repeat often enough to identify subjects.
+bool has_repeated_values(const table::ColumnSummary& column, const table::Schema& schema) {
+  return 3 * column.values <= 2 * (schema.rows - column.missing);
+}
+
+/// Returns how many rows to examine. By the birthday problem, n rows of a column with v values
+/// contain about n * n / (2 * v) pairs of the same subject, and a few hundred are needed.
+std::size_t suggestion_row_count(const table::Schema& schema) {
+  std::uint64_t values = 0;
+  for (const table::ColumnSummary& column : schema.columns) {
+    values = std::max(values, has_repeated_values(column, schema) ? column.values : 0);
+  }
+  return static_cast<std::size_t>(std::max(8192.0, std::sqrt(1000 * static_cast<double>(values))));
+}
 
 /// Draws labelled rows in file order, by selection sampling (Knuth's Algorithm S).
 std::vector<std::uint32_t> draw_suggestion_rows(const table::Table& table,
                                                 const table::Schema& schema,
                                                 std::mt19937_64& random) {
   const table::Cells& labels = table.columns[schema.targets.front()].cells;
+  const std::size_t wanted = suggestion_row_count(schema);
   std::vector<std::uint32_t> rows;
   for (std::uint32_t row = 0; row < labels.size(); ++row) {
-    if (random() % (labels.size() - row) < kSuggestionRowsMax - rows.size() &&
-        schema.is_label(labels[row])) {
+    if (random() % (labels.size() - row) < wanted - rows.size() && schema.is_label(labels[row])) {
       rows.push_back(row);
     }
   }
@@ -156,8 +170,7 @@ double subject_evidence(const table::Table& table,
     const table::Cell cell = table.columns[n].cells[row];
     return cell.is_number() && cell.number() != std::floor(cell.number());
   };
-  if (summary.type == table::ColumnType::kDate ||
-      3 * summary.values > 2 * (schema.rows - summary.missing) ||
+  if (summary.type == table::ColumnType::kDate || !has_repeated_values(summary, schema) ||
       (may_be_measurement && table.columns.size() > kMeasurementsMax) ||
       std::ranges::any_of(rows, is_fraction)) {
     return 0;

@@ -1,16 +1,12 @@
-#include "pipeline/plan/table_columns.h"
-
+// Decides what each column is for, and how it is encoded.
 #include <algorithm>
 #include <string>
 #include <utility>
 
-#include <fmt/core.h>
-
 #include "base/error.h"
-#include "base/formats/text.h"
 #include "base/stop.h"
 #include "ml/metrics/metric.h"
-#include "pipeline/plan/folds.h"
+#include "pipeline/plan/planning.h"
 #include "pipeline/plan/training_labels.h"
 #include "table/profile/row_order.h"
 
@@ -27,44 +23,23 @@ bool depends_on_task(const TrainingOptions& options) {
          options.shards_by_file();
 }
 
-void analyze_table(TablePlan& plan, const Population* population) {
-  const std::vector<table::Column>& columns = plan.data.training.columns;
-  table::SchemaOptions options = plan.options.columns;
-  options.keeps_numeric_columns = !plan.options.uses_default_recipe();
-  options.has_backbone = plan.is_head();
-  options.tests_label_order = !depends_on_task(plan.options);
-  options.uses_text = plan.options.uses_default_recipe();
-  for (std::size_t left = std::min<std::size_t>(plan.options.target_count, columns.size());
-       left > 0;
-       --left) {
-    options.label += join_list({columns[columns.size() - left].name}) + (left > 1 ? "," : "");
-  }
-  plan.job.schema = population != nullptr ? population->infer_schema(plan.data.training, options)
-                                          : table::infer_schema(plan.data.training, options);
-  throw_if_stopped(plan.options.stop);
-  table::normalize_dates(plan.data.training, plan.job.schema);
-  plan.rows = table::canonical_row_order(plan.data.training, plan.job.schema);
-  check_classes(plan.job.schema, plan.rows.size(), plan.options);
-  const std::size_t fewest = plan.options.uses_default_recipe() || !plan.data.validation ? 4 : 1;
-  if (plan.rows.size() < fewest) {
-    throw invalid_input("too few labelled rows: " + std::to_string(plan.rows.size()) +
-                        "; at least " + std::to_string(fewest) +
-                        " are needed for training and validation");
-  }
-  if (!plan.data.validation) {
-    for (Diagnostic& diagnostic : split_suggestions(plan.data.training, plan.job.schema)) {
-      plan.warn(std::move(diagnostic));
-    }
-  }
+table::SchemaOptions schema_options(const Planning& planning) {
+  table::SchemaOptions options = planning.options.columns;
+  options.keeps_numeric_columns = !planning.options.uses_default_recipe();
+  options.has_backbone = planning.is_head();
+  options.tests_label_order = !depends_on_task(planning.options);
+  options.uses_text = planning.options.uses_default_recipe();
+  return options;
 }
 
-void choose_embedded_columns(TablePlan& plan) {
-  for (std::size_t n = 0; n < plan.job.schema.columns.size(); ++n) {
-    if (plan.job.schema.is_input(n) && !plan.job.schema.is_feature(n)) {
-      plan.signature.text_columns.push_back(plan.job.schema.columns[n].name);
+void choose_embedded_columns(Planning& planning) {
+  const table::Schema& schema = planning.schema;
+  for (std::size_t n = 0; n < schema.columns.size(); ++n) {
+    if (schema.is_input(n) && !schema.is_feature(n)) {
+      planning.signature.text_columns.push_back(schema.columns[n].name);
     }
   }
-  if (plan.is_head() && plan.signature.text_columns.empty()) {
+  if (planning.is_head() && planning.signature.text_columns.empty()) {
     throw invalid_input(Diagnostic{.code = "no_text_column",
                                    .message = "the table has no text column for the backbone",
                                    .remedy = {"as", "COLUMN=text", "mark one with {}"}});
@@ -73,13 +48,71 @@ void choose_embedded_columns(TablePlan& plan) {
 
 }  // namespace
 
-void plan_columns(TablePlan& plan, const Population* population) {
-  if (plan.data.has_appended_weights) {
-    plan.options.columns.weight = plan.data.training.columns.back().name;
+void plan_columns(Planning& planning) {
+  const TrainingOptions& options = planning.options;
+  table::Schema& schema = planning.schema =
+      planning.training.infer_schema(schema_options(planning));
+  throw_if_stopped(options.stop);
+  table::normalize_dates(planning.sample(), schema);
+  planning.rows = table::canonical_row_order(planning.sample(), schema);
+  check_classes(schema, planning.training.extrapolate(planning.rows.size()), options);
+  const std::size_t fewest =
+      options.uses_default_recipe() || planning.validation == nullptr ? 4 : 1;
+  if (planning.rows.size() < fewest) {
+    throw invalid_input("too few labelled rows: " + std::to_string(planning.rows.size()) +
+                        "; at least " + std::to_string(fewest) +
+                        " are needed for training and validation");
   }
-  analyze_table(plan, population);
-  choose_embedded_columns(plan);
-  plan.signature.labels = class_labels(plan.job.schema, plan.options);
+  if (planning.validation == nullptr) {
+    std::ranges::move(split_suggestions(planning.sample(), schema),
+                      std::back_inserter(schema.warnings));
+  }
+  choose_embedded_columns(planning);
+  planning.signature.labels = class_labels(schema, options);
+}
+
+DataShape fit_encoder(Planning& planning, std::uint64_t table_rows) {
+  throw_if_stopped(planning.options.stop);
+  table::Schema& schema = planning.schema;
+  model::Signature& signature = planning.signature;
+  table::EncoderOptions how = encoder_options(schema, planning.options, planning.is_head());
+  std::map<std::size_t, std::uint64_t> counted_values;
+  if (!planning.training.has_all_labelled_rows()) {
+    how.frequencies = [&](std::size_t column) {
+      std::vector<table::ValueFrequency> all = planning.training.frequencies(column);
+      counted_values[column] = all.size();
+      return all;
+    };
+  }
+  const table::Encoder fitted =
+      table::Encoder::fitted(planning.sample(), schema, planning.rows, how);
+  for (const auto& [column, values] : counted_values) {
+    planning.training.set_counted_values(schema.columns[column], values);
+  }
+  table::Header header = fitted.header();
+  if (planning.facts.has_appended_weights) {
+    header.names.pop_back();
+  } else if (schema.weight) {
+    header.weight = schema.columns[*schema.weight].name;
+  }
+  signature.encoder = table::Encoder(std::move(header), fitted.columns(), fitted.is_compact());
+
+  const bool has_classes = schema.task == table::Task::kClassification;
+  DataShape shape = {
+      .rows = table_rows,
+      .features = static_cast<std::uint32_t>(signature.encoder.features() +
+                                             signature.text_columns.size() *
+                                                 planning.facts.embedding_width),
+      .outputs =
+          static_cast<std::uint32_t>(has_classes ? signature.labels.size() : schema.targets.size()),
+      .objective = has_classes ? ml::Objective::kCrossEntropy : ml::Objective::kSquaredError};
+  shape.set_columns(signature.encoder);
+  if (!has_classes) {
+    shape.targets = profile_targets(signature, planning.sample(), planning.rows);
+    // A named metric says what matters.
+    shape.targets.spans_magnitudes &= planning.options.metric.empty();
+  }
+  return shape;
 }
 
 }  // namespace gradmill::pipeline

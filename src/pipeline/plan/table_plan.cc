@@ -1,290 +1,254 @@
 #include "pipeline/plan/table_plan.h"
 
 #include <algorithm>
-#include <chrono>
-#include <cstddef>
-#include <cstdint>
-#include <optional>
-#include <span>
-#include <string>
-#include <utility>
+#include <numeric>
 
 #include <fmt/core.h>
 
-#include "base/error.h"
+#include "base/binary_codec.h"
 #include "base/formats/text.h"
 #include "base/stop.h"
-#include "ml/ensemble/portfolio.h"
-#include "pipeline/plan/budget.h"
-#include "pipeline/plan/folds.h"
-#include "pipeline/plan/head_recipe.h"
-#include "pipeline/plan/learners.h"
+#include "model/label_index.h"
+#include "model/monitoring/input_counts.h"
 #include "pipeline/plan/metric_choice.h"
 #include "pipeline/plan/outliers.h"
 #include "pipeline/plan/plan_notes.h"
-#include "pipeline/plan/recipe.h"
-#include "pipeline/plan/row_split.h"
+#include "pipeline/plan/planning.h"
 #include "pipeline/plan/sample_weights.h"
 #include "pipeline/plan/split_warnings.h"
-#include "pipeline/plan/table_columns.h"
-#include "pipeline/plan/table_shards.h"
+#include "protocol/specification_codec.h"
 
 namespace gradmill::pipeline {
+
+auto as_tuple(MaybeConst<JoinRule> auto& rule) {
+  return std::tie(rule.standardizes_features,
+                  rule.has_robust_targets,
+                  rule.reports_repeats,
+                  rule.embedding_width);
+}
+
 namespace {
 
-void check_network_size(const ml::TrainingConfig& rule) {
-  const std::uint32_t features = std::max(rule.topology.features(), ml::row_width(rule));
-  if (features > ml::kUnitsMax) {
-    throw invalid_input(Diagnostic{
-        .code = "too_many_features",
-        .message = fmt::format(
-            "the columns encode to {} features, but the limit is {}", features, ml::kUnitsMax),
-        .remedy = {.option = "ignore", .advice = "use {} to exclude columns"}});
+/// Decides how validation treats weighted rows, and says so.
+void classify_counts(Planning& planning) {
+  if (!planning.options.uses_default_recipe() && planning.validation != nullptr) {
+    return;  // There are no folds.
   }
-  if (ml::parameter_count(rule.topology) == 0) {
-    throw invalid_input(
-        fmt::format("a network with {} features and {} {} would have more than {} parameters; use "
-                    "fewer hidden units",
-                    features,
-                    rule.topology.outputs(),
-                    ml::has_classes(rule.objective) ? "classes" : "targets",
-                    ml::kParametersMax));
+  planning.counts = classify_weights(
+      planning.sample(), planning.schema, planning.rows, planning.training.has_all_labelled_rows());
+  if (planning.counts != CountFolds::kOrdinary) {
+    planning.note({.code = "count_weights",
+                   .message = std::string("the weights are treated as counts of observations; ") +
+                              (planning.counts == CountFolds::kDivided
+                                   ? "every fold has an equal part of each row"
+                                   : "rows with identical features stay in one fold")});
   }
 }
 
-/// Fits the encoder and chooses the recipe, which depend on each other through the held-out rows.
-class TablePlanner {
- public:
-  TablePlanner(TablePlan& result, const Population* population)
-      : result_(result), population_(population) {}
-
-  void run() {
-    plan_columns(result_, population_);
-    const model::Rows labelled = encoder_sample(rows_);  // Before any are held out or repeated.
-    choose_plan();
-    throw_if_stopped(options_.stop);
-    signature_.check_encoded_size(
-        data_.training.rows() + (data_.validation ? data_.validation->rows() : 0),
-        options_.feature_bytes_max);
-    compute_sample_weights();
-    plan_shards(result_, shard_count_, population_ != nullptr);
-    throw_if_stopped(options_.stop);
-    add_plan_notes(result_);
-    TableOrigin& origin = plan().table;
-    origin.suspects_leak = job_.schema.suspects_leak;
-    origin.split = data_.validation ? "" : split_name(job_.schema);
-    const std::string time = job_.schema.time ? job_.schema.columns[*job_.schema.time].name : "";
-    signature_.training =
-        model::TrainingProfile::fitted(signature_, data_.training, labelled, time);
-    origin.profile = signature_.training.text();
+void check_weights(Planning& planning) {
+  if (!planning.options.class_weights.empty()) {  // An unknown class is an error before encoding.
+    const std::vector<std::string>& labels = planning.signature.labels;
+    static_cast<void>(
+        class_factors(labels, planning.options.class_weights, std::vector<double>(labels.size())));
   }
-
- private:
-  [[nodiscard]] TrainingPlan& plan() { return job_.specification.training(); }
-  [[nodiscard]] bool is_ensemble() const { return job_.specification.ensemble() != nullptr; }
-  [[nodiscard]] ml::TrainingConfig& network() { return result_.network(); }
-  [[nodiscard]] std::size_t row_count() const {
-    return population_ != nullptr ? population_->rows : rows_.size() + held_out_.size();
+  if (!planning.schema.weight) {
+    return;
   }
-  [[nodiscard]] bool has_classes() const {
-    return job_.schema.task == table::Task::kClassification;
+  const table::Column& weights = planning.sample().columns[*planning.schema.weight];
+  const std::map<std::string, ColumnTotals>& totals = planning.training.totals().columns;
+  if (totals.empty() || 2 * totals.at(weights.name).maximum > totals.at(weights.name).sum) {
+    planning.warn({.code = "dominant_weight",
+                   .column = weights.name,
+                   .message = dominant_weight_warning(weights, planning.rows)});
   }
+}
 
-  void fit_encoder() {
-    table::EncoderOptions how = encoder_options(job_.schema, options_, result_.is_head());
-    if (population_ != nullptr) {
-      how.frequencies = population_->frequencies;
+/// Extrapolates the training profile of a sample, and corrects it with the exact totals.
+void extrapolate_profile(const Planning& planning, model::TrainingProfile& profile) {
+  const TableTotals& totals = planning.training.totals();
+  const table::Encoder& encoder = planning.signature.encoder;
+  for (std::uint64_t& rows : profile.classes) {
+    rows = planning.training.extrapolate(rows);
+  }
+  const model::LabelIndex index(planning.signature.labels);
+  for (const auto& [label, rows] : planning.schema.classes) {  // A sample overstates rare classes.
+    profile.classes.at(index.find(label).value()) = rows;
+  }
+  model::rescale_counts(profile.counts, totals.labelled);
+  if (totals.labelled != totals.rows || !planning.schema.total.is_missing()) {
+    return;  // The totals include rows that training skips.
+  }
+  for (std::size_t k = 0; k < profile.columns.size(); ++k) {
+    const table::EncodedColumn& known = encoder.columns()[k];
+    if (encoder.header().units.contains(known.name)) {
+      continue;  // The totals count quantities as strings.
     }
-    table::Encoder& encoder = signature_.encoder;
-    encoder = table::Encoder::fitted(data_.training, job_.schema, encoder_sample(rows_), how);
-    if (data_.has_appended_weights) {
-      table::Header header = encoder.header();
-      header.names.pop_back();
-      encoder = table::Encoder(std::move(header), encoder.columns(), encoder.is_compact());
+    const ColumnTotals& cells = totals.columns.at(known.name);
+    std::uint64_t& missing = profile.counts.columns[k][InputCounts::kMissing];
+    if (model::ColumnProfile& usual = profile.columns[k]; usual.has_range()) {
+      usual.minimum = std::min(usual.minimum, cells.minimum);
+      usual.maximum = std::max(usual.maximum, cells.maximum);
+      missing = totals.rows - cells.numbers;
+    } else if (!std::holds_alternative<table::NumericInput>(known.input)) {
+      missing = cells.missing;
     }
   }
+}
 
-  /// Fits the encoder to the training rows, then chooses a plan for the resulting features.
-  void fit() {
-    throw_if_stopped(options_.stop);
-    fit_encoder();
-    DataShape& shape = result_.shape;
-    shape = {
-        .rows = row_count(),
-        .features = static_cast<std::uint32_t>(result_.feature_count()),
-        .outputs = static_cast<std::uint32_t>(has_classes() ? signature_.labels.size()
-                                                            : job_.schema.targets.size()),
-        .objective = has_classes() ? ml::Objective::kCrossEntropy : ml::Objective::kSquaredError};
-    shape.set_columns(signature_.encoder);
-    if (!has_classes()) {
-      targets_ = profile_targets(signature_, data_.training, rows_);
-      targets_.spans_magnitudes &= options_.metric.empty();  // A named metric says what matters.
-      shape.targets = targets_;
-    }
-    if (options_.uses_default_recipe() && held_out_.empty()) {
-      shape.folds_max = fold_count(data_.training, job_.schema, rows_, folds_max_);
-    }
-    Recipe recipe =
-        plan_for(shape, result_.is_head() ? with_head_recipe(shape, options_) : options_);
-    job_.specification = std::move(recipe.specification);
-    result_.candidates = std::move(recipe.networks);
-    shard_count_ = recipe.shards;
-    check_data_scopes(shape, options_, is_ensemble(), data_.validation.has_value());
-    check_learners(shape, options_);
-    check_network_size(network());
+/// Records what the model has to know about its table. `labelled` are all usable rows of the
+/// sample.
+void describe_table(const Planning& planning, const model::Rows& labelled, TrainingPlan& plan) {
+  const table::Schema& schema = planning.schema;
+  const model::Signature& signature = planning.signature;
+  TableOrigin& origin = plan.table;
+  if (!signature.encoder.is_plain()) {
+    origin.encoder = signature.encoder.text();
   }
-
-  void size_search_to_budget() {
-    const auto rows = std::span(rows_).first(std::min<std::size_t>(256, rows_.size()));
-    ml::Shard sample = signature_.features(data_.training, rows);
-    result_.embeddings.append_to(sample, data_.training, rows, signature_.text_columns);
-    const auto remaining = options_.budget - (std::chrono::steady_clock::now() - started_);
-    result_.create_learners();
-    const std::uint32_t candidates =
-        is_ensemble() ? candidates_within_budget(remaining,
-                                                 job_.specification.ensemble()->portfolio,
-                                                 result_.candidates,
-                                                 row_count(),
-                                                 sample,
-                                                 {options_.slots, shard_count_})
-                      : 0;
-    if (candidates == 0) {
-      result_.note({.code = "budget",
-                    .message = "the budget leaves no time for a search",
-                    .remedy = {.option = "budget", .advice = "omit {} to reproduce this run"}});
-      return;
-    }
-    network().search = candidates;
-    result_.note({.code = "budget",
-                  .message = "the budget allows " + std::to_string(candidates) + " candidates",
-                  .remedy = {"search",
-                             std::to_string(candidates),
-                             options_.values.contains("preset")
-                                 ? "use {} to reproduce this run"
-                                 : "use {} and the preset auto to reproduce this run"}});
+  if (signature.labels !=
+      formats::numbered_labels(static_cast<std::uint32_t>(signature.labels.size()))) {
+    origin.labels = signature.labels;
   }
-
-  /// Decides how the split treats repeated rows. An ensemble must have been planned already.
-  void handle_repeated_rows() {
-    throw_if_stopped(options_.stop);
-    repeats_ = classify_repeated_rows(
-        data_.training, job_.schema, rows_, is_ensemble() ? network().members : 1, row_count());
-    if (repeats_ == RepeatedRows::kSpanFolds && population_ != nullptr) {
-      repeats_ = RepeatedRows::kShareFold;  // Only a small table can be stored once per fold.
-    }
-    if (repeats_ == RepeatedRows::kShareFold && data_.validation && !job_.schema.weight) {
-      repeats_ = RepeatedRows::kIndependent;  // The folds estimate nothing that is reported.
-    } else if (repeats_ == RepeatedRows::kShareFold && !job_.schema.time) {
-      result_.note(
-          {.code = "repeated_rows", .message = "rows with identical features stay in one fold"});
-    } else if (repeats_ == RepeatedRows::kSpanFolds) {
-      result_.note(
-          {.code = "repeated_rows",
-           .message = "the weights are treated as counts of observations; every fold has an equal "
-                      "part of each row"});
-      constexpr std::size_t kHoldOutCopies = 5;
-      rows_ =
-          repeat_rows(rows_, is_ensemble() ? std::size_t{2} * network().members : kHoldOutCopies);
-      if (is_ensemble()) {
-        folds_max_ = network().members;
-        fit();  // More observations call for a longer schedule.
-      }
-    }
+  origin.text_columns = signature.text_columns;
+  origin.backbone = planning.facts.backbone;
+  origin.suspects_leak = schema.suspects_leak;
+  origin.split = planning.validation != nullptr ? "" : split_name(schema);
+  model::TrainingProfile profile = model::TrainingProfile::fitted(
+      signature, planning.sample(), labelled, schema.time ? schema.columns[*schema.time].name : "");
+  if (!planning.training.has_all_labelled_rows()) {
+    extrapolate_profile(planning, profile);
   }
+  origin.profile = profile.text();
+  plan.has_sample_weights = schema.weight.has_value();
+}
 
-  void choose_plan() {
-    if (options_.uses_default_recipe() || data_.validation) {
-      fit();
-    }
-    if (is_ensemble() || !data_.validation) {
-      handle_repeated_rows();
-    }
-    if (!is_ensemble() && !data_.validation) {
-      held_out_ = hold_out_fold(data_.training, job_.schema, rows_, repeats_);
-      fit();  // The held-out rows must not leak into the encoder.
-    }
-    if (options_.budget.count() > 0) {
-      size_search_to_budget();
-    }
-    choose_metric(job_, options_, signature_.labels, targets_);
-    if (!data_.has_appended_weights) {
-      set_weight_column(signature_.encoder, job_.schema);
-    }
-    if (!signature_.encoder.is_plain()) {
-      plan().table.encoder = signature_.encoder.text();
-    }
-    if (signature_.labels != formats::numbered_labels(network().topology.outputs())) {
-      plan().table.labels = signature_.labels;
-    }
-    if (result_.is_head()) {
-      plan().table.backbone = result_.embeddings.backbone;
-      plan().table.text_columns = signature_.text_columns;
-    }
+void add_table_notes(Planning& planning) {
+  if (!planning.facts.files.ignored.empty()) {
+    planning.note(ignored_files_note(planning.facts.files.ignored));
   }
-
-  void compute_sample_weights() {
-    result_.weights = sample_weights(data_.training, job_.schema, signature_, rows_, options_);
-    if (job_.schema.weight) {
-      plan().has_sample_weights = true;
-      plan().class_weights = result_.weights.of_class;
-      result_.warn(
-          {.code = "dominant_weight",
-           .column = data_.training.columns[*job_.schema.weight].name,
-           .message = dominant_weight_warning(data_.training.columns[*job_.schema.weight], rows_)});
-    }
+  std::ranges::move(merged_category_notes(planning.signature.encoder, planning.schema),
+                    std::back_inserter(planning.schema.notes));
+  if (!planning.training.is_complete()) {
+    planning.note(
+        {.code = "sampled",
+         .message = fmt::format(
+             "types, bins and the numbers of distinct values are estimated from {} of the {} rows",
+             planning.sample().rows(),
+             planning.schema.rows)});
   }
-
-  std::chrono::steady_clock::time_point started_ = std::chrono::steady_clock::now();
-  TablePlan& result_;
-  const Population* population_;
-  DataSet& data_ = result_.data;
-  TrainingOptions& options_ = result_.options;
-  TrainingJob& job_ = result_.job;
-  model::Signature& signature_ = result_.signature;
-  model::Rows& rows_ = result_.rows;
-  RepeatedRows& repeats_ = result_.repeats;
-  model::Rows& held_out_ = result_.held_out;
-  std::size_t shard_count_ = 1;  // Of an ensemble.
-  TargetProfile targets_;
-  std::uint32_t folds_max_ = ml::kMembersMax;
-};
+  planning.warn({.code = "duplicate_files",
+                 .message = duplicate_files_warning(planning.training, planning.validation)});
+}
 
 }  // namespace
 
-std::size_t TablePlan::feature_count() const {
-  return signature.encoder.features() + signature.text_columns.size() * embeddings.width;
+Diagnostics reader_notes(Diagnostics notes, const TableProfile& profile) {
+  Diagnostics of_partitions = profile.totals().notes;
+  std::erase_if(of_partitions,  // Splitting has read the first rows too.
+                [&](const Diagnostic& note) { return std::ranges::count(notes, note) > 0; });
+  std::ranges::move(condense(of_partitions, profile.totals().skipped_rows),
+                    std::back_inserter(notes));
+  return notes;
 }
 
-void TablePlan::note(Diagnostic diagnostic) { job.schema.notes.push_back(std::move(diagnostic)); }
-
-void TablePlan::warn(Diagnostic diagnostic) {
-  if (!diagnostic.message.empty()) {
-    job.schema.warnings.push_back(std::move(diagnostic));
+RowGroups find_fold_groups(const Planning& planning) {
+  if (planning.counts == CountFolds::kByInput) {
+    return RowGroups::of_keys(
+        HashRule{.inputs = input_columns(planning.schema)}.keys(planning.sample(), planning.rows));
   }
+  return RowGroups::of_column(planning.sample(), planning.schema, planning.rows);
 }
 
-ml::TrainingConfig& TablePlan::network() {
-  return job.specification.ensemble() != nullptr ? candidates.front()
-                                                 : job.specification.rounds()->rule;
-}
-
-Diagnostics TablePlan::create_learners() {
-  if (EnsemblePlan* const ensemble = job.specification.ensemble()) {
-    const std::uint32_t limit = ensemble->portfolio.members_max;
-    ensemble->portfolio.candidates = choose_learners(shape, options, candidates);
-    ensemble->portfolio.search = network().search;
-    return limit_parameters(ensemble->portfolio.candidates, limit > 0 ? limit : network().members);
+HashRule hash_rule(const Planning& planning, std::uint64_t folds, std::size_t shards) {
+  const table::Schema& schema = planning.schema;
+  HashRule rule = {folds};
+  if (schema.group) {
+    rule.group = schema.columns[*schema.group].name;
+    rule.balance_groups(rule.keys(planning.sample(), planning.rows), shards);
+    return rule;
   }
-  return {};
+  if (planning.counts == CountFolds::kByInput) {
+    rule.inputs = input_columns(schema);
+  }
+  if (schema.time) {
+    rule.time = schema.columns[*schema.time].name;
+    rule.time_format = schema.columns[*schema.time].date_format;
+    rule.periods = time_periods(planning.sample(), schema, planning.rows);
+  }
+  return rule;
 }
 
-TablePlan plan_table(DataSet data,
-                     TrainingOptions options,
-                     ColumnEmbeddings embeddings,
-                     const Population* population) {
-  TablePlan plan = {std::move(data), std::move(options), std::move(embeddings)};
-  TablePlanner(plan, population).run();
+TablePlan plan_table(TableProfile& training,
+                     TableProfile* validation,
+                     const TableFacts& facts,
+                     TrainingOptions options) {
+  Planning planning = {training, validation, facts, std::move(options)};
+  training.sample().notes = reader_notes(facts.training_notes, training);
+  plan_columns(planning);
+  const model::Rows labelled = planning.rows;  // Before any are held out or repeated.
+  classify_counts(planning);
+  Training chosen =
+      planning.options.uses_default_recipe() ? plan_ensemble(planning) : plan_rounds(planning);
+  throw_if_stopped(planning.options.stop);
+  planning.signature.check_encoded_size(
+      training.totals().rows + (validation != nullptr ? validation->totals().rows : 0),
+      planning.options.feature_bytes_max);
+
+  TablePlan plan = {chosen.specification};
+  choose_metric(plan.specification,
+                planning.schema,
+                planning.options,
+                planning.signature.labels,
+                chosen.shape.targets);
+  check_weights(planning);
+  describe_table(planning, labelled, plan.specification.training());
+  plan.join = {.standardizes_features =
+                   planning.options.standardize && !planning.signature.encoder.is_compact(),
+               .has_robust_targets = ml::has_absolute_loss(chosen.link),
+               .reports_repeats = validation == nullptr && !planning.schema.group &&
+                                  planning.counts == CountFolds::kOrdinary,
+               .embedding_width = facts.embedding_width};
+  plan.features = planning.signature.encoder.features();
+  plan_validation(planning, std::move(chosen), plan);
+  add_table_notes(planning);
+  plan.schema = std::move(planning.schema);
   return plan;
+}
+
+std::string TablePlan::encode() const {
+  JobSpecification valid = specification;  // Decoding checks that there are shards.
+  valid.shards = valid.training().validation = {make_blob("placeholder").ref};
+  BinaryWriter writer;
+  writer.write(encode_binary(training));
+  writer.write(encode_binary(validation));
+  writer.write(encode_specification(valid));
+  writer.write(table::encode_schema(schema));
+  writer.write(join);
+  writer.write(features);
+  return std::move(writer.bytes);
+}
+
+TablePlan TablePlan::decode(std::string_view bytes) {
+  BinaryReader reader{bytes};
+  const auto next = [&] { return reader.take(reader.next<std::uint64_t>()); };
+  TablePlan plan;
+  plan.training = decode_binary<EncodingRule>(next());
+  plan.validation = decode_binary<EncodingRule>(next());
+  plan.specification = decode_specification(next());
+  BinaryReader::require(plan.specification.is_training());
+  plan.specification.shards.clear();
+  plan.specification.training().validation.clear();
+  plan.schema = table::decode_schema(next());
+  reader.read(plan.join);
+  reader.read(plan.features);
+  return plan;
+}
+
+EncodingRule TablePlan::decode_rule(std::string_view bytes, bool is_validation) {
+  BinaryReader reader{bytes};
+  if (is_validation) {
+    reader.take(reader.next<std::uint64_t>());
+  }
+  return decode_binary<EncodingRule>(reader.take(reader.next<std::uint64_t>()));
 }
 
 }  // namespace gradmill::pipeline

@@ -1,63 +1,102 @@
 // The plan stage: infers the schema, fits the encoder, chooses the recipe and divides the rows.
 #pragma once
 
-#include <functional>
-#include <optional>
+#include <array>
+#include <map>
+#include <string>
 #include <vector>
 
-#include "pipeline/plan/recipe.h"
-#include "pipeline/plan/repeated_rows.h"
-#include "pipeline/plan/sample_weights.h"
-#include "pipeline/plan/training_job.h"
+#include "pipeline/options/training_options.h"
+#include "pipeline/plan/row_placement.h"
+#include "pipeline/profile/profile.h"
+#include "pipeline/read/data_set.h"
+#include "protocol/job_specification.h"
 
 namespace gradmill::pipeline {
 
-/// A job whose tables have yet to be encoded.
+/// How to encode the partitions of one table.
+struct EncodingRule {
+  std::string encoder{};  ///< See table::Encoder::text().
+  std::vector<std::string> labels{};
+  std::vector<std::string> text_columns{};  ///< Those that a backbone embeds.
+  RowPlacement placement{};
+  std::vector<std::uint64_t> first_rows{};  ///< See TableProfile::first_rows().
+  std::string weight{};                     ///< The column of sample weights, if any.
+  double largest_weight = 1;
+  bool has_appended_weights = false;  ///< See DataSet.
+  // A placement that lists its rows has applied these already.
+  table::Cell total{};  ///< See table::Schema.
+  /// The range of a column outside which a validation row is excluded as an outlier.
+  std::map<std::string, std::array<double, 2>> inlier_bounds{};
+};
+
+auto as_tuple(MaybeConst<EncodingRule> auto& rule) {
+  return std::tie(rule.encoder,
+                  rule.labels,
+                  rule.text_columns,
+                  rule.placement,
+                  rule.first_rows,
+                  rule.weight,
+                  rule.largest_weight,
+                  rule.has_appended_weights,
+                  rule.total,
+                  rule.inlier_bounds);
+}
+
+/// What join_partitions() has to compute from all rows.
+struct JoinRule {
+  bool standardizes_features = false;
+  bool has_robust_targets =
+      false;                     ///< Whether the loss is absolute; see use_robust_target_scale().
+  bool reports_repeats = false;  ///< Whether equal rows can be in different folds by chance.
+  std::uint32_t embedding_width = 0;
+};
+
+/// A job that lacks its shards and their standardization, and how to make them.
 struct TablePlan {
-  DataSet data;
-  TrainingOptions options;
-  ColumnEmbeddings embeddings;
-  TrainingJob job{};  ///< Without shards, standardization and learners.
-  model::Signature signature{};
-  std::vector<ml::TrainingConfig> candidates{};  ///< The networks of an ensemble.
-  DataShape shape{};
-  model::Rows rows{};      ///< The training rows.
-  model::Rows held_out{};  ///< Rows of the training table that are reserved for validation.
-  RepeatedRows repeats = RepeatedRows::kIndependent;
-  std::vector<std::vector<std::uint8_t>> blocks{};  ///< Of an ensemble's shards; see ml::Shard.
-  std::vector<model::Rows> shards{};                ///< A division of `rows`.
-  RowWeights weights{};
-  /// Rows of the validation table, or else rows that are held out of the training table.
-  std::vector<model::Rows> validation_shards{};
-  std::vector<double> validation_weights{};
+  JobSpecification specification;
+  table::Schema schema{};  ///< With notes and warnings for the user.
+  EncodingRule training{};
+  EncodingRule validation{};  ///< For the validation table, if there is one.
+  JoinRule join{};
+  std::uint64_t features = 0;  ///< Of an encoded row, without embeddings.
 
-  /// Returns whether the job trains a head on the embeddings of a backbone.
-  [[nodiscard]] bool is_head() const { return embeddings.width > 0; }
-  /// Returns the number of encoded and embedded features.
-  [[nodiscard]] std::size_t feature_count() const;
-  /// Adds a note for the user.
-  void note(Diagnostic diagnostic);
-  /// Adds a warning for the user, unless its message is empty.
-  void warn(Diagnostic diagnostic);
-  /// Returns the network that is trained in rounds, or the first candidate.
-  [[nodiscard]] ml::TrainingConfig& network();
-  /// Sets the learners of the job: those of the networks, and the trees. Returns notes on
-  /// omissions.
-  Diagnostics create_learners();
+  [[nodiscard]] std::string encode() const;
+  /// Safe for untrusted bytes. Throws Error(kInvalidInput).
+  [[nodiscard]] static TablePlan decode(std::string_view bytes);
+  /// Like decode(), but quicker if only one rule is needed.
+  [[nodiscard]] static EncodingRule decode_rule(std::string_view bytes, bool is_validation);
 };
 
-/// The table of which the training data is a sample.
-struct Population {
-  std::uint64_t rows = 0;  ///< Those with a label.
-  /// Replaces table::infer_schema().
-  std::function<table::Schema(table::Table&, const table::SchemaOptions&)> infer_schema;
-  decltype(table::EncoderOptions::frequencies) frequencies;
+/// What planning knows besides the profiles and the options.
+struct TableFacts {
+  DataFiles files{};
+  bool has_appended_weights = false;  ///< See DataSet.
+  std::uint32_t embedding_width = 0;  ///< If positive, the job trains a head on such embeddings.
+  std::optional<BlobRef> backbone{};  ///< The model that computes them.
+  Diagnostics training_notes{};       ///< See PartitionedTable.
+  Diagnostics validation_notes{};
 };
 
-/// The first half of plan_and_encode(). `population` requires the default recipe.
-[[nodiscard]] TablePlan plan_table(DataSet data,
-                                   TrainingOptions options,
-                                   ColumnEmbeddings embeddings,
-                                   const Population* population = nullptr);
+auto as_tuple(MaybeConst<TableFacts> auto& facts) {
+  return std::tie(facts.files.training,
+                  facts.files.validation,
+                  facts.files.ignored,
+                  facts.has_appended_weights,
+                  facts.embedding_width,
+                  facts.backbone,
+                  facts.training_notes,
+                  facts.validation_notes);
+}
+
+/// Plans a training job, and converts the cells of the samples. `validation` may be null.
+///
+/// If a sample has all labelled rows, the plan does not depend on their order, on file boundaries
+/// or on the CSV dialect, except with full-batch gradient descent. Throws Error(kInvalidInput) if
+/// the data is unusable, for example with a single class or too few rows.
+[[nodiscard]] TablePlan plan_table(TableProfile& training,
+                                   TableProfile* validation,
+                                   const TableFacts& facts,
+                                   TrainingOptions options);
 
 }  // namespace gradmill::pipeline

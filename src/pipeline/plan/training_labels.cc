@@ -20,6 +20,7 @@ namespace {
 /// Rejects regression targets whose sum of squares could overflow or underflow. `truth` holds the
 /// targets of `rows`.
 void check_targets(const ml::Shard& truth,
+                   const table::Table& table,
                    const model::Rows& rows,
                    const std::vector<std::string>& names) {
   for (std::size_t k = 0; k < truth.target_count; ++k) {
@@ -28,8 +29,8 @@ void check_targets(const ml::Shard& truth,
     for (std::size_t n = 0; n < rows.size(); ++n) {
       const double target = truth.targets[n * truth.target_count + k];
       if (std::abs(target) > 1e100) {
-        throw invalid_input(column + " has " + number_text(target) + " in row " +
-                            std::to_string(rows[n] + 1) +
+        throw invalid_input(column + " has " + number_text(target) + " in " +
+                            table.columns.front().row_name(rows[n]) +
                             ", but targets must not exceed 1e100 in magnitude; remove the value "
                             "if it marks missing data, or rescale the targets");
       }
@@ -164,7 +165,7 @@ TargetProfile profile_targets(const model::Signature& signature,
     return {.is_multi_label = true};
   }
   const ml::Shard truth = signature.ground_truth(table, rows);
-  check_targets(truth, rows, signature.encoder.header().targets);
+  check_targets(truth, table, rows, signature.encoder.header().targets);
   TargetProfile profile;
   profile.largest = std::ranges::max(truth.targets);
   profile.smallest = std::ranges::min(truth.targets);

@@ -35,12 +35,16 @@ void set_rounds(ml::TreeConfig& config, std::uint32_t rounds) {
   config.patience = std::clamp(rounds / 12, 16U, 64U);
 }
 
-ml::TreeConfig standard_trees(const DataShape& data, const ml::TrainingConfig& network) {
-  ml::TreeConfig config = {ml::problem_of(network),
-                           network.members,
-                           network.seed,
-                           tree_layout(data, /*uses_codes=*/is_large(data)),
-                           network.output};
+ml::TreeConfig standard_trees(const DataShape& data,
+                              const TrainingOptions& options,
+                              std::uint32_t folds) {
+  const ml::OutputTransform output = default_output(data, options);
+  ml::TreeConfig config = {
+      {data.objective, data.features, data.outputs, data.targets.is_multi_label, output.lowest},
+      folds,
+      options.rule.seed,
+      tree_layout(data, /*uses_codes=*/is_large(data)),
+      output};
   const std::uint32_t trees = ml::trees_per_round(config.problem);
   set_rounds(config, std::clamp(1536 / trees, 64U, is_large(data) ? 192U : 512U));
   config.rows_max = std::max(25'000U, 100'000 / trees);
@@ -78,8 +82,8 @@ bool are_trees_affordable(const DataShape& data) {
 
 std::vector<ml::TreeConfig> tree_candidates(const DataShape& data,
                                             const TrainingOptions& options,
-                                            const ml::TrainingConfig& network) {
-  ml::TreeConfig config = standard_trees(data, network);
+                                            std::uint32_t folds) {
+  ml::TreeConfig config = standard_trees(data, options, folds);
   // With many classes, trees are slow and rarely useful.
   if (options.effort != Effort::kAccurate || statistics_per_field(data) == 0) {
     return {config};

@@ -12,9 +12,9 @@ namespace gradmill::pipeline {
 /// that time grows with the product of columns and classes.
 [[nodiscard]] bool are_trees_affordable(const DataShape& data);
 
-/// Returns at least one candidate with the problem, folds, seed and link of `network`.
+/// Returns at least one candidate with `folds` folds.
 [[nodiscard]] std::vector<ml::TreeConfig> tree_candidates(const DataShape& data,
                                                           const TrainingOptions& options,
-                                                          const ml::TrainingConfig& network);
+                                                          std::uint32_t folds);
 
 }  // namespace gradmill::pipeline

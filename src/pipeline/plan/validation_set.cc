@@ -1,17 +1,14 @@
-#include "pipeline/plan/validation_set.h"
-
+// Selects and checks a job's validation rows.
 #include <algorithm>
 #include <set>
 #include <utility>
 
-#include <fmt/core.h>
-
 #include "base/error.h"
-#include "base/formats/text.h"
 #include "ml/parameter_bytes.h"
 #include "pipeline/plan/outliers.h"
+#include "pipeline/plan/planning.h"
+#include "pipeline/plan/row_split.h"
 #include "pipeline/plan/sample_weights.h"
-#include "pipeline/plan/split_warnings.h"
 #include "table/profile/row_order.h"
 
 namespace gradmill::pipeline {
@@ -26,50 +23,37 @@ std::vector<std::string> with_targets_last(const table::Header& header) {
   return names;
 }
 
-RowKeys sorted_keys(const RowKeys& all, const model::Rows& rows) {
-  RowKeys keys;
-  keys.reserve(rows.size());
-  for (const std::uint32_t row : rows) {
-    keys.push_back(all[row]);
+/// Returns the names of the target columns, followed by those of the feature and embedded columns.
+std::vector<std::string> used_columns(const model::Signature& signature) {
+  std::vector<std::string> used = signature.encoder.header().targets;
+  for (const table::EncodedColumn& column : signature.encoder.columns()) {
+    used.push_back(column.name);
   }
-  std::sort(keys.begin(), keys.end());
-  return keys;
+  used.insert(used.end(), signature.text_columns.begin(), signature.text_columns.end());
+  return used;
 }
 
-void add_schema_warning(table::Schema& schema, const char* code, std::string line) {
-  if (!line.empty()) {
-    schema.warnings.push_back({.code = code, .message = std::move(line)});
+/// Prepares the sample of the validation table, and returns its labelled rows.
+model::Rows labelled_validation_rows(Planning& planning) {
+  TableProfile& profile = *planning.validation;
+  table::Table& table = profile.sample();
+  const std::string& name = planning.facts.files.validation.front();
+  Diagnostics notes = reader_notes(planning.facts.validation_notes, profile);
+  for (Diagnostic& warning : planning.signature.prepare_table(table, name)) {
+    notes.push_back(profile.qualify(std::move(warning)));
   }
-}
-
-/// Prepares the validation table and returns its labelled rows.
-model::Rows labelled_validation_rows(DataSet& data,
-                                     const model::Signature& signature,
-                                     table::Schema& schema) {
-  const std::string& name = data.files.validation.front();
-  for (const Diagnostic& warning : signature.prepare_table(*data.validation, name)) {
-    data.validation->notes.push_back(warning);
-  }
-  for (const Diagnostic& note : data.validation->notes) {
-    schema.notes.emplace_back(note).message.insert(0, "validation data: ");
+  for (Diagnostic& note : notes) {
+    note.message.insert(0, "validation data: ");
+    planning.note(std::move(note));
   }
   try {
-    model::Rows rows = signature.labelled_rows(*data.validation);
-    if (rows.empty()) {
-      throw invalid_input("no row has a label");
-    }
-    if (rows.size() < data.validation->rows()) {
-      add_schema_warning(schema,
-                         "missing_labels",
-                         "validation rows without a label: " +
-                             std::to_string(data.validation->rows() - rows.size()) +
-                             "; these rows are excluded");
-    }
-    if (const std::string unknown = signature.unknown_labels(*data.validation, rows);
+    model::Rows rows = planning.signature.labelled_rows(table);
+    require_input(!rows.empty(), "no row has a label");
+    if (const std::string unknown = planning.signature.unknown_labels(table, rows);
         !unknown.empty()) {
-      add_schema_warning(schema,
-                         "unknown_labels",
-                         "validation rows with a label not seen in training: " + unknown);
+      planning.warn(profile.qualify(
+          {.code = "unknown_labels",
+           .message = "validation rows with a label not seen in training: " + unknown}));
     }
     return rows;
   } catch (const Error& error) {
@@ -110,67 +94,111 @@ bool needs_imputation(const table::Table& table,
   });
 }
 
-}  // namespace
-
-std::vector<std::string> used_columns(const model::Signature& signature) {
-  std::vector<std::string> used = signature.encoder.header().targets;
-  for (const table::EncodedColumn& column : signature.encoder.columns()) {
-    used.push_back(column.name);
+/// Sorts the validation `rows` of `table` by their content, and returns their identity. Without
+/// any, that is the identity of the training rows.
+Digest identify_rows(const Planning& planning,
+                     const table::Table& table,
+                     const table::Column* weights,
+                     model::Rows& rows) {
+  std::vector<std::string> names = with_targets_last(planning.signature.encoder.header());
+  if (weights != nullptr) {  // Metrics with different weights are not comparable.
+    names.push_back(weights->name);
   }
-  used.insert(used.end(), signature.text_columns.begin(), signature.text_columns.end());
-  return used;
+  const std::vector<std::uint64_t> whole = table::row_hashes(table, names);
+  std::vector<std::uint64_t> hashes;
+  for (const std::uint32_t row : rows.empty() ? planning.rows : rows) {
+    hashes.push_back(whole[row]);
+  }
+  std::ranges::sort(hashes);
+  if (!rows.empty()) {
+    const auto used = table::row_hashes(table, used_columns(planning.signature));
+    std::ranges::sort(
+        rows, {}, [&](std::uint32_t row) { return std::pair(used[row], whole[row]); });
+  }
+  return sha256(ml::bytes_from<std::uint64_t>(hashes));
 }
 
-ValidationSet select_validation_rows(DataSet& data,
-                                     const model::Signature& signature,
-                                     const model::Rows& training,
-                                     const model::Rows& held_out,
-                                     TrainingJob& job,
-                                     bool splits_duplicates) {
-  TrainingPlan& plan = job.specification.training();
-  model::Rows rows =
-      data.validation ? labelled_validation_rows(data, signature, job.schema) : held_out;
-  const table::Table& table = data.validation ? *data.validation : data.training;
-  const table::Column* const weights = find_validation_weights(table, job.schema, rows);
+/// Returns a rule without a placement. `weights` is null, or a column of the profile's sample.
+EncodingRule encoding_rule(const Planning& planning,
+                           const TableProfile& profile,
+                           const table::Column* weights) {
+  const model::Signature& signature = planning.signature;
+  EncodingRule rule = {signature.encoder.text(), signature.labels, signature.text_columns};
+  rule.first_rows = profile.first_rows();
+  if (weights != nullptr) {
+    rule.weight = weights->name;
+    rule.largest_weight = 0;
+    for (const table::Cell cell : weights->cells) {  // A sample includes the largest.
+      rule.largest_weight = std::max(rule.largest_weight, cell.is_number() ? cell.number() : 0);
+    }
+  }
+  return rule;
+}
+
+}  // namespace
+
+void plan_validation(Planning& planning, Training training, TablePlan& plan) {
+  const model::Signature& signature = planning.signature;
+  const bool is_separate = planning.validation != nullptr;
+  const TableProfile& profile = is_separate ? *planning.validation : planning.training;
+  const table::Table& table = profile.sample();
+  model::Rows rows = is_separate ? labelled_validation_rows(planning) : training.held_out;
+  const table::Column* const weights = find_validation_weights(table, planning.schema, rows);
+  TableOrigin& origin = plan.specification.training().table;
   if (signature.labels.empty()) {
     const std::size_t all = rows.size();
-    add_schema_warning(
-        job.schema,
-        "validation_outliers",
-        exclude_validation_outliers(
-            data.training, training, table, rows, signature.encoder, job.specification.rounds()));
-    plan.table.outliers_removed = rows.size() < all;
+    planning.warn(
+        profile.qualify({.code = "validation_outliers",
+                         .message = exclude_validation_outliers(planning.sample(),
+                                                                planning.rows,
+                                                                table,
+                                                                rows,
+                                                                signature.encoder,
+                                                                plan.specification.rounds())}));
+    origin.outliers_removed = rows.size() < all;
   }
-  if (plan.table.encoder.empty() && needs_imputation(table, rows, signature)) {
+  if (origin.encoder.empty() && needs_imputation(table, rows, signature)) {
     // Store the medians, or the model could not predict rows that its validation error includes.
-    plan.table.encoder = signature.encoder.text();
+    origin.encoder = signature.encoder.text();
   }
-  const std::vector<std::string> used = used_columns(signature);
-  const RowKeys of_training = table::row_hashes(data.training, used);
-  const RowKeys of_validation = data.validation ? table::row_hashes(table, used) : RowKeys();
-  const RowKeys& keys = data.validation ? of_validation : of_training;
-  const std::string same = duplicate_files_warning(data, of_training, keys);
-  add_schema_warning(job.schema, "duplicate_files", same);
-  if (data.validation) {
-    add_schema_warning(
-        job.schema,
-        "optimistic_validation",
-        leakage_warning(sorted_keys(of_training, training), sorted_keys(keys, rows)));
-  } else if (same.empty() && splits_duplicates) {
-    add_schema_warning(
-        job.schema, "duplicate_rows", duplicate_rows_warning(sorted_keys(of_training, training)));
+  origin.validation_rows = identify_rows(planning, table, weights, rows);
+
+  const std::optional<std::size_t> weight = planning.schema.weight;
+  plan.training = encoding_rule(
+      planning, planning.training, weight ? &planning.sample().columns[*weight] : nullptr);
+  plan.training.has_appended_weights = planning.facts.has_appended_weights;
+  plan.training.total = planning.schema.total;
+  plan.training.placement = std::move(training.placement);
+  if (is_separate) {
+    plan.validation = encoding_rule(planning, profile, weights);
   }
-  std::vector<std::string> identifying = with_targets_last(signature.encoder.header());
-  if (weights != nullptr) {  // Metrics with different weights are not comparable.
-    identifying.push_back(weights->name);
+  EncodingRule& rule = is_separate ? plan.validation : plan.training;
+  if (origin.outliers_removed) {
+    rule.inlier_bounds = inlier_bounds(planning.sample(), planning.rows, signature.encoder);
   }
-  const RowKeys whole = table::row_hashes(table, identifying);
-  plan.table.validation_rows =
-      sha256(ml::bytes_from<std::uint64_t>(sorted_keys(whole, rows.empty() ? training : rows)));
-  std::sort(rows.begin(), rows.end(), [&](std::uint32_t a, std::uint32_t b) {
-    return std::pair(keys[a], whole[a]) < std::pair(keys[b], whole[b]);
-  });
-  return {rows, weights != nullptr ? column_weights(*weights, rows) : std::vector<double>()};
+
+  const bool by_file = planning.options.shards_by_file();
+  const DataFiles& files = planning.facts.files;
+  const std::uint64_t expected = is_separate || profile.has_all_labelled_rows()
+                                     ? profile.extrapolate(rows.size())
+                                     : training.held_out_rows;
+  const std::vector<model::Rows> shards =
+      rows.empty() ? std::vector<model::Rows>()
+      : by_file
+          ? split_by_file(
+                rows, profile.origins(), (is_separate ? files.validation : files.training).size())
+          : split_round_robin(rows, shard_count(expected, training.shape.features));
+  rule.placement.validation_shards = static_cast<std::uint32_t>(shards.size());
+  if (!is_separate) {
+    training.shards.insert(training.shards.end(), shards.begin(), shards.end());
+  } else if (profile.has_all_labelled_rows()) {
+    rule.placement.list(shards, {}, profile.positions());
+  } else {
+    rule.placement.hashed = HashRule{.by_file = by_file};
+  }
+  if (!plan.training.placement.hashed) {
+    plan.training.placement.list(training.shards, training.blocks, planning.training.positions());
+  }
 }
 
 }  // namespace gradmill::pipeline

@@ -2,21 +2,23 @@
 
 #include <algorithm>
 #include <bit>
+#include <numeric>
 #include <set>
 #include <unordered_map>
 
 #include <fmt/core.h>
 
 #include "base/binary_codec.h"
-#include "base/checksum.h"
 #include "base/formats/text.h"
-#include "base/number_text.h"
 #include "base/plain_text.h"
 #include "base/secret_hash.h"
 #include "gradmill/options.h"
+#include "ml/numerics/split_mix.h"
 #include "model/formats/shard_blob.h"
+#include "model/label_index.h"
 #include "model/signature.h"
 #include "table/profile/column_roles.h"
+#include "table/profile/diagnostics.h"
 #include "table/profile/row_order.h"
 #include "table/read/join_files.h"
 
@@ -28,7 +30,8 @@ auto as_tuple(MaybeConst<TableTotals> auto& totals) {
                   totals.columns,
                   totals.file_hashes,
                   totals.decimals,
-                  totals.notes);
+                  totals.notes,
+                  totals.skipped_rows);
 }
 
 namespace {
@@ -76,7 +79,7 @@ class WitnessSearch {
   }
 
   void search(const table::Table& rows, const table::SchemaOptions& options) {
-    const std::size_t examples = std::clamp<std::size_t>(256 / rows.columns.size(), 1, 16);
+    const std::size_t examples = std::clamp<std::size_t>(256 / rows.columns.size(), 2, 16);
     for (const table::Column& column : rows.columns) {
       add_kinds(column.cells, examples);
     }
@@ -97,19 +100,17 @@ class WitnessSearch {
     selection_[row] = selection_[row] == Sampled::kNo ? Sampled::kWitness : selection_[row];
   }
 
-  /// Finds missing values, strings, integers and fractions, also in a nearly constant column.
+  /// Finds the first distinct missing values, strings, integers and fractions.
   void add_kinds(const table::Cells& cells, std::size_t examples) {
-    const table::Cell first = cells[order_.front()];
-    std::array<std::size_t, 4> seen{};
-    add(order_.front());
+    std::array<std::vector<table::Cell>, 4> seen;
     for (const std::uint32_t row : order_) {
       const table::Cell cell = cells[row];
-      const std::size_t kind = cell.is_missing()                ? 0
-                               : cell.is_text()                 ? 1
-                               : is_whole_number(cell.number()) ? 2
-                                                                : 3;
-      if (seen[kind] < examples && cell != first) {
-        ++seen[kind];
+      std::vector<table::Cell>& of_kind = seen[cell.is_missing()                ? 0
+                                               : cell.is_text()                 ? 1
+                                               : is_whole_number(cell.number()) ? 2
+                                                                                : 3];
+      if (of_kind.size() < examples && std::ranges::count(of_kind, cell) == 0) {
+        of_kind.push_back(cell);
         add(row);
       }
     }
@@ -161,34 +162,46 @@ class WitnessSearch {
   model::Rows order_;  // The drawn rows come first, because they need not be added.
 };
 
-/// Returns the drawn rows and their witnesses, and reduces `selection` and `origins` to them.
-table::Table take_sample(const table::Table& all,
-                         const table::SchemaOptions& options,
-                         Selection& selection,
-                         RowOrigins& origins) {
+/// Rows of a table, with what is known about each.
+struct Sample {
+  table::Table rows;
+  Selection selection;
+  table::RowOrigins origins;
+  std::vector<std::uint64_t> positions;  ///< The index of each row in the table.
+};
+
+/// Returns the rows that `selection` draws, and their witnesses.
+Sample take_sample(const table::Table& all,
+                   Selection selection,
+                   const table::RowOrigins& origins,
+                   std::span<const std::uint64_t> positions,
+                   const table::SchemaOptions& options) {
   WitnessSearch(selection).search(all, options);
+  Sample sample = {{}, {}, {{}, origins.paths, origins.unit}, {}};
   model::Rows rows;
   for (std::uint32_t row = 0; row < selection.size(); ++row) {
     if (selection[row] != Sampled::kNo) {
-      origins.rows[rows.size()] = origins.rows[row];
       rows.push_back(row);
+      sample.selection.push_back(selection[row]);
+      sample.origins.rows.push_back(origins.rows[row]);
+      sample.positions.push_back(positions.empty() ? row : positions[row]);
     }
   }
-  origins.rows.resize(rows.size());
-  std::erase(selection, Sampled::kNo);
-  table::Table sample = {.columns = {},
-                         .has_header = all.has_header,
-                         .file_ends = {rows.size()},
-                         .format = all.format};
-  for (const table::Column& column : all.columns) {
-    table::Spellings& spellings = sample.columns.emplace_back(column.part(rows)).spellings;
-    for (std::size_t n = 0; n < rows.size(); ++n) {
-      const table::Cell cell = column.cells[rows[n]];
-      spellings.restore(
-          n, cell, column.spellings.style(rows[n], cell), column.spellings.literals());
-    }
-  }
+  sample.rows = table::select_rows(all, rows);
   return sample;
+}
+
+/// Returns the first label column, or null if the options name an unknown column.
+const table::Cells* first_labels(const table::Table& rows, const table::SchemaOptions& options) {
+  const std::vector<std::size_t> targets = special_columns(rows, options).targets;
+  return targets.empty() ? nullptr : &rows.columns[targets.front()].cells;
+}
+
+std::uint64_t count_labelled(const table::Table& rows, const table::SchemaOptions& options) {
+  const table::Cells* const labels = first_labels(rows, options);
+  const table::Cells others = labels == nullptr ? table::Cells() : labels->without_numbers();
+  return rows.rows() -
+         static_cast<std::uint64_t>(std::count(others.begin(), others.end(), table::Cell()));
 }
 
 void add_totals(ColumnTotals& to, const ColumnTotals& part) {
@@ -249,50 +262,39 @@ void keep_most_frequent(CountsByValue& counts, std::size_t values) {
   }
 }
 
-}  // namespace
-
-std::uint64_t position_hash(RowOrigins::Origin origin) {
-  return checksum({reinterpret_cast<const char*>(&origin), sizeof origin});
+/// Returns the number of pairs of rows with equal values.
+double count_pairs(const table::ValueCounts& counts) {
+  double pairs = 0;
+  for (const table::ValueCount& value : counts.values) {
+    pairs += static_cast<double>(value.rows) * static_cast<double>(value.rows - 1) / 2;
+  }
+  return pairs;
 }
 
-std::string profile_partition(const PartitionRows& rows,
-                              const table::SchemaOptions& columns,
-                              const ProfileOptions& options) {
+/// Writes the sample of a partition, and the counts that complement it.
+void write_sample(const PartitionRows& rows,
+                  std::uint64_t first_row,
+                  const table::SchemaOptions& columns,
+                  const ProfileOptions& options,
+                  TableTotals& totals,
+                  BinaryWriter& writer) {
   const table::Table& all = rows.table;
-  TableTotals totals = {all.rows(), all.rows(), {}, {}, rows.decimals, all.notes};
-  if (all.rows() == 0) {
-    return encode_binary(totals);
-  }
-  std::vector<std::string> names;
-  for (const table::Column& column : all.columns) {
-    totals.columns[names.emplace_back(column.name)] = column_totals(column.cells);
-    if (may_be_numeric(column.name, columns) &&
-        may_be_numeric(std::to_string(names.size()), columns)) {
-      add_column_decimals(totals.decimals, column, rows.origins);
-    }
-  }
-  if (const auto targets = special_columns(all, columns).targets; !targets.empty()) {
-    totals.labelled -= totals.columns[names[targets.front()]].missing;
-  }
-  RowOrigins origins = rows.origins;
-  if (options.files > 1) {
-    const std::vector<std::uint64_t> hashes = table::row_hashes(all, names);
-    for (std::size_t row = 0; row < hashes.size(); ++row) {
-      totals.file_hashes[origins.rows[row].file] += hashes[row];
-    }
-  }
+  const table::Cells* const labels = first_labels(all, columns);
   Selection selection(all.rows());
-  std::ranges::transform(origins.rows, selection.begin(), [&](RowOrigins::Origin origin) {
-    return static_cast<double>(position_hash(origin)) <= options.sample_rate * 0x1p64
-               ? Sampled::kDrawn
-               : Sampled::kNo;
-  });
-  BinaryWriter writer;
-  writer.write(table::encode_table(take_sample(all, columns, selection, origins)));
-  writer.write(selection);
-  writer.write(origins);
+  for (std::size_t row = 0; row < selection.size(); ++row) {
+    const double rate = labels != nullptr && (*labels)[row].is_missing() ? options.sample_rate
+                                                                         : options.labelled_rate;
+    if (static_cast<double>(ml::SplitMix64(first_row + row).next()) <= rate * 0x1p64) {
+      selection[row] = Sampled::kDrawn;
+    }
+  }
+  const Sample sample = take_sample(all, std::move(selection), *rows.origins, {}, columns);
+  writer.write(table::encode_table(sample.rows));
+  writer.write(sample.origins);
+  writer.write(sample.selection);
+  writer.write(sample.positions);
   for (const table::Column& column : all.columns) {
-    ColumnTotals& cells = totals.columns[column.name];
+    ColumnTotals& cells = totals.columns[column.name] = column_totals(column.cells);
     const std::uint64_t strings = all.rows() - cells.numbers - cells.missing;
     const bool has_names =
         cells.numbers - cells.integers <= 10 * strings || columns.types.contains(column.name);
@@ -302,6 +304,70 @@ std::string profile_partition(const PartitionRows& rows,
     }
     cells.uncounted = counts ? 0 : 1;
     writer.write(std::move(counts).value_or(""));
+  }
+}
+
+void add_totals(TableTotals& to, const TableTotals& part) {
+  to.rows += part.rows;
+  to.labelled += part.labelled;
+  for (const auto& [name, cells] : part.columns) {
+    add_totals(to.columns[name], cells);
+  }
+  for (const auto& [file, hash] : part.file_hashes) {
+    to.file_hashes[file] += hash;
+  }
+  merge_decimals(to.decimals, part.decimals);
+  std::ranges::copy(part.notes, std::back_inserter(to.notes));
+  for (const auto& [code, rows] : part.skipped_rows) {
+    to.skipped_rows[code] += rows;
+  }
+}
+
+}  // namespace
+
+double sample_rate_of(const PartitionedTable& table, std::uint64_t partition_bytes) {
+  constexpr double kRowsMin = 1000;
+  constexpr std::uint64_t kCellsPerRowMin = 64;
+  const auto limit = static_cast<double>(partition_bytes);
+  const auto rows = static_cast<double>(table.rows);
+  double rate =
+      std::min(1.0, limit / (rows * static_cast<double>(std::max(kCellsPerRowMin, table.columns))));
+  // The size depends on the file format, so it affects the rate only in coarse steps.
+  while (rate * static_cast<double>(table.bytes) > 16 * limit) {
+    rate /= 2;
+  }
+  return std::max(rate, std::min(1.0, kRowsMin / rows));
+}
+
+std::string profile_partition(const PartitionRows& rows,
+                              std::uint64_t first_row,
+                              const table::SchemaOptions& columns,
+                              const ProfileOptions& options) {
+  const table::Table& all = rows.table;
+  TableTotals totals = {all.rows(), 0, {}, {}, rows.decimals, all.notes, all.skipped_rows};
+  if (all.rows() == 0) {
+    return encode_binary(totals);
+  }
+  totals.labelled = count_labelled(all, columns);
+  std::vector<std::string> names;
+  for (const table::Column& column : all.columns) {
+    if (may_be_numeric(names.emplace_back(column.name), columns) &&
+        may_be_numeric(std::to_string(names.size()), columns)) {
+      add_column_decimals(totals.decimals, column);
+    }
+  }
+  if (options.files > 1) {
+    const std::vector<std::uint64_t> hashes = table::row_hashes(all, names);
+    for (std::size_t row = 0; row < hashes.size(); ++row) {
+      totals.file_hashes[rows.origins->rows[row].file] += hashes[row];
+    }
+  }
+  BinaryWriter writer;
+  if (options.sample_rate < 1) {
+    write_sample(rows, first_row, columns, options, totals, writer);
+  } else {
+    writer.write(table::encode_table(all));
+    writer.write(*rows.origins);
   }
   return encode_binary(totals) + writer.bytes;
 }
@@ -313,38 +379,71 @@ TableProfile::TableProfile(std::span<const std::string_view> profiles,
   for (const std::string_view profile : profiles) {
     BinaryReader reader{profile};
     const auto part = reader.next<TableTotals>();
-    std::ranges::copy(part.notes, std::back_inserter(totals_.notes));
+    const std::uint64_t first_row = first_rows_.emplace_back(totals_.rows);
+    add_totals(totals_, part);
     if (part.rows == 0) {
       continue;
     }
-    totals_.rows += part.rows;
-    totals_.labelled += part.labelled;
-    merge_decimals(totals_.decimals, part.decimals);
-    for (const auto& [file, hash] : part.file_hashes) {
-      totals_.file_hashes[file] += hash;
-    }
     table::FileTable& file = samples.emplace_back();
     file.table = table::decode_table(reader.take(reader.next<std::uint64_t>()));
-    const std::size_t first = selection.size();
-    reader.read(selection);  // Both append.
-    reader.read(origins_);
-    BinaryReader::require(selection.size() == first + file.table.rows() &&
-                          origins_.rows.size() == selection.size());
-    file.name = plain_line(origins_.paths.at(origins_.rows[first].file));
-    for (const table::Column& column : file.table.columns) {
-      add_totals(totals_.columns[column.name], part.columns.at(column.name));
-      counts_[column.name].push_back(reader.take(reader.next<std::uint64_t>()));
+    const std::size_t first = positions_.size();
+    const std::size_t end = first + file.table.rows();
+    reader.read(*origins_);  // Reading appends.
+    if (part.columns.empty()) {
+      positions_.resize(end);
+      std::iota(positions_.begin() + static_cast<std::ptrdiff_t>(first), positions_.end(), 0);
+    } else {
+      reader.read(selection);
+      reader.read(positions_);
+      for (const table::Column& column : file.table.columns) {
+        counts_[column.name].push_back(reader.take(reader.next<std::uint64_t>()));
+      }
     }
+    BinaryReader::require(positions_.size() == end && origins_->rows.size() == end);
+    for (std::uint64_t& position : std::span(positions_).subspan(first)) {
+      position += first_row;
+    }
+    file.name = plain_line(origins_->paths.at(origins_->rows[first].file));
   }
-  if (!samples.empty()) {
+  if (samples.empty()) {
+    return;
+  }
+  sample_ = samples.size() == 1 ? std::move(samples.front().table)
+                                : table::concatenate_files(std::move(samples));
+  if (!selection.empty()) {
+    BinaryReader::require(selection.size() == sample_.rows());
     std::ranges::replace(selection, Sampled::kWitness, Sampled::kNo);
-    sample_ =
-        take_sample(table::concatenate_files(std::move(samples)), columns, selection, origins_);
+    Sample fewer = take_sample(sample_, std::move(selection), *origins_, positions_, columns);
+    sample_ = std::move(fewer.rows);
+    *origins_ = std::move(fewer.origins);
+    positions_ = std::move(fewer.positions);
   }
+  BinaryReader::require(is_complete() || !counts_.empty());
+  table::set_origins(sample_, origins_);
+  sampled_labels_ = count_labelled(sample_, columns);
 }
 
-std::vector<std::string> TableProfile::columns_to_count() const {
-  std::vector<std::string> names;
+std::uint64_t TableProfile::extrapolate(std::uint64_t rows) const {
+  return has_all_labelled_rows()
+             ? rows
+             : rows * totals_.labelled / std::max<std::uint64_t>(1, sampled_labels_);
+}
+
+Diagnostic TableProfile::qualify(Diagnostic diagnostic) const {
+  if (!is_complete() && !diagnostic.message.empty()) {
+    diagnostic.message += fmt::format(" (found in a sample of {} rows)", sample_.rows());
+  }
+  return diagnostic;
+}
+
+ProfileOptions TableProfile::revise(ProfileOptions used) const {
+  if (is_complete()) {
+    return used;
+  }
+  if (2 * totals_.labelled < totals_.rows && !has_all_labelled_rows()) {
+    used.labelled_rate = used.sample_rate * static_cast<double>(totals_.rows) /
+                         static_cast<double>(totals_.labelled);
+  }
   for (const table::Column& column : sample_.columns) {
     const ColumnTotals& cells = totals_.columns.at(column.name);
     if (cells.uncounted == 0) {
@@ -357,13 +456,13 @@ std::vector<std::string> TableProfile::columns_to_count() const {
     const std::uint64_t values_max =
         2 * std::min<std::uint64_t>(kCountedValuesMax, totals_.rows - cells.missing);
     if (drawn * drawn < 2 * repeats * values_max) {
-      names.push_back(column.name);
+      used.counted.push_back(column.name);
     }
   }
-  return names;
+  return used;
 }
 
-std::vector<table::ValueFrequency> TableProfile::frequencies(std::size_t column) {
+std::vector<table::ValueFrequency> TableProfile::frequencies(std::size_t column) const {
   CountsByValue counts;
   for (const std::string_view part : counts_.at(sample_.columns[column].name)) {
     for (BinaryReader reader{part}; !reader.rest.empty();) {
@@ -374,7 +473,6 @@ std::vector<table::ValueFrequency> TableProfile::frequencies(std::size_t column)
       keep_most_frequent(counts, kCountedValuesMax);
     }
   }
-  distinct_[column] = counts.size();
   std::vector<table::ValueFrequency> all;
   all.reserve(counts.size());
   for (const auto& [value, rows] : counts) {
@@ -384,8 +482,15 @@ std::vector<table::ValueFrequency> TableProfile::frequencies(std::size_t column)
   return all;
 }
 
+void TableProfile::set_counted_values(table::ColumnSummary& column, std::uint64_t values) const {
+  const bool has_all =
+      values > 0 && values < kCountedValuesMax && totals_.columns.at(column.name).uncounted == 0;
+  column.values = has_all ? values : std::max(column.values, values);
+}
+
 std::optional<table::ColumnType> TableProfile::corrected_type(const table::ColumnSummary& column,
-                                                              std::size_t position) {
+                                                              const table::Column& parsed,
+                                                              std::size_t position) const {
   using table::ColumnType;
   const ColumnTotals& cells = totals_.columns.at(column.name);
   if (column.type == ColumnType::kNumber && column.values == sample_.rows() &&
@@ -400,7 +505,7 @@ std::optional<table::ColumnType> TableProfile::corrected_type(const table::Colum
   if (const std::uint64_t strings = totals_.rows - cells.missing - cells.numbers;
       strings > 0 && cells.numbers >= 10 * strings && cells.maximum < table::kExactIntegerLimit &&
       !table::is_identifier_name(column.name)) {
-    const table::ValueCounts counts = table::count_values(sample_.columns[position]);
+    const table::ValueCounts counts = table::count_values(parsed);
     if (2 * counts.numbers >= counts.values.size()) {  // Otherwise, the type would be rejected.
       return ColumnType::kNumber;
     }
@@ -415,62 +520,100 @@ std::optional<table::ColumnType> TableProfile::corrected_type(const table::Colum
   return column.minimum.empty() ? ColumnType::kCategory : ColumnType::kNumber;
 }
 
-table::Schema TableProfile::infer_schema(table::Table& rows, table::SchemaOptions options) {
-  table::Schema schema = table::infer_schema(rows, options);
+table::Schema TableProfile::infer_schema(table::SchemaOptions options) {
+  if (is_complete()) {
+    return table::infer_schema(sample_, options);
+  }
+  std::vector<table::Column> parsed = sample_.columns;
+  table::Schema schema = table::infer_schema(sample_, options);
   const std::size_t given = options.types.size();
   for (std::size_t n = 0; n < schema.columns.size(); ++n) {
-    if (const auto type = corrected_type(schema.columns[n], n);
+    if (const auto type = corrected_type(schema.columns[n], parsed[n], n);
         type && !options.types.contains(std::to_string(n + 1))) {
       options.types.try_emplace(schema.columns[n].name, *type);
     }
   }
   if (options.types.size() > given) {
-    rows.columns = sample_.columns;
-    schema = table::infer_schema(rows, options);
+    sample_.columns = std::move(parsed);
+    schema = table::infer_schema(sample_, options);
   }
-  const ColumnTotals& target = totals_.columns.at(schema.columns[schema.targets.front()].name);
-  const auto outlier = std::ranges::find(schema.warnings, "target_outlier", &Diagnostic::code);
-  if (outlier != schema.warnings.end() &&
-      std::abs(target.sum - 2 * target.maximum) < 1e-4 * target.maximum) {
-    schema.total = table::Cell::of_number(target.maximum);
-    outlier->code = "totals_row";
-    outlier->message = fmt::format(
-        "the label {} has {}, the sum of its other values; that row is skipped as a totals row",
-        formats::in_quotes(outlier->column),
-        rows.columns.front().format_cell(schema.total));
+  find_totals_row(schema);
+  for (std::size_t n = 0; n < schema.columns.size(); ++n) {
+    count_column(n, schema);
+  }
+  schema.rows = totals_.rows;
+  if (schema.task == table::Task::kClassification) {
+    count_classes(schema);
   }
   return schema;
 }
 
-void TableProfile::complete_schema(table::Schema& schema) const {
-  const auto rows = static_cast<double>(totals_.rows);
-  for (std::size_t n = 0; n < schema.columns.size(); ++n) {
-    table::ColumnSummary& column = schema.columns[n];
-    const ColumnTotals& cells = totals_.columns.at(column.name);
-    const bool is_unique = column.values == schema.rows;
-    column.missing = cells.missing;
-    column.values = std::max(is_unique ? totals_.rows : column.values,
-                             distinct_.contains(n) ? distinct_.at(n) : 0);
-    for (table::ValueFrequency& frequency : column.most_frequent) {
-      frequency.rows = is_unique ? 1 : frequency.rows * totals_.rows / schema.rows;
-    }
-    if (!column.minimum.empty() && column.date_format.empty() && column.unit.symbol.empty()) {
-      column.minimum = sample_.columns[n].format_cell(table::Cell::of_number(cells.minimum));
-      column.maximum = sample_.columns[n].format_cell(table::Cell::of_number(cells.maximum));
-      column.missing = totals_.rows - cells.numbers;
-    }
-    if (is_unique && schema.is_feature(n) && schema.time != n && cells.integers == totals_.rows &&
-        cells.maximum - cells.minimum < 3 * rows &&
-        std::ranges::count(schema.warnings, column.name, &Diagnostic::column) == 0) {
-      schema.warnings.push_back(
-          {.code = "identifier_feature",
-           .column = column.name,
-           .message = "column " + formats::in_quotes(column.name) +
-                      " looks like an identifier but is used as a numeric feature",
-           .remedy = {"ignore", join_list({column.name}), "use {} to exclude it"}});
+void TableProfile::find_totals_row(table::Schema& schema) const {
+  const table::Column& column = sample_.columns[schema.targets.front()];
+  const ColumnTotals& target = totals_.columns.at(column.name);
+  const auto outlier = std::ranges::find(schema.warnings, "target_outlier", &Diagnostic::code);
+  if (outlier != schema.warnings.end() &&
+      std::abs(target.sum - 2 * target.maximum) < 1e-4 * target.maximum) {
+    schema.total = table::Cell::of_number(target.maximum);
+    *outlier = table::totals_row_warning(column, schema.total);
+  }
+}
+
+void TableProfile::count_classes(table::Schema& schema) const {
+  const std::size_t target = schema.targets.front();
+  std::vector<std::string> labels;
+  std::ranges::transform(schema.classes, std::back_inserter(labels), &table::ValueFrequency::value);
+  const model::LabelIndex index(labels);
+  std::vector<std::uint64_t> rows(labels.size());
+  for (const table::ValueFrequency& frequency : frequencies(target)) {
+    if (const std::optional<std::size_t> found = index.find(frequency.value)) {
+      rows[*found] += frequency.rows;
     }
   }
-  schema.rows = totals_.rows;
+  const bool are_counted = std::reduce(rows.begin(), rows.end()) == totals_.labelled;
+  for (std::size_t n = 0; n < rows.size(); ++n) {
+    schema.classes[n].rows = are_counted ? rows[n] : extrapolate(schema.classes[n].rows);
+  }
+  for (table::ValueFrequency& frequency : schema.columns[target].most_frequent) {
+    if (const std::optional<std::size_t> found = index.find(frequency.value)) {
+      frequency.rows = schema.classes[*found].rows;
+    }
+  }
+  std::erase_if(schema.warnings, [](const Diagnostic& warning) {
+    return warning.code == "constant_label" || warning.code == "too_many_classes" ||
+           warning.code == "rare_classes";
+  });
+  table::warn_about_classes(sample_, table::count_values(sample_.columns[target]), schema);
+}
+
+void TableProfile::count_column(std::size_t position, table::Schema& schema) const {
+  const table::Column& sampled = sample_.columns[position];
+  table::ColumnSummary& column = schema.columns[position];
+  const ColumnTotals& cells = totals_.columns.at(column.name);
+  const auto rows = static_cast<double>(totals_.rows);
+  const auto drawn = static_cast<double>(sample_.rows() - column.missing);
+  const bool is_unique = column.values == sample_.rows();
+  if (2 * static_cast<double>(column.values) > drawn) {
+    // The pairs in the sample give the mean number of rows that share a row's value.
+    const auto present = static_cast<double>(totals_.rows - cells.missing);
+    const double copies =
+        1 + 2 * count_pairs(table::count_values(sampled)) * present / (drawn * drawn);
+    column.values = std::max(column.values, static_cast<std::uint64_t>(present / copies));
+  }
+  column.missing = cells.missing;
+  for (table::ValueFrequency& frequency : column.most_frequent) {
+    frequency.rows = is_unique ? 1 : frequency.rows * totals_.rows / sample_.rows();
+  }
+  if (!column.minimum.empty() && column.date_format.empty() && column.unit.symbol.empty()) {
+    column.minimum = sampled.format_cell(table::Cell::of_number(cells.minimum));
+    column.maximum = sampled.format_cell(table::Cell::of_number(cells.maximum));
+    column.missing = totals_.rows - cells.numbers;
+  }
+  if (is_unique && schema.is_feature(position) && schema.time != position &&
+      cells.integers == totals_.rows && cells.maximum - cells.minimum < 3 * rows &&
+      std::ranges::count(schema.warnings, column.name, &Diagnostic::column) == 0) {
+    schema.warnings.push_back(table::identifier_feature_warning(column.name));
+  }
 }
 
 }  // namespace gradmill::pipeline

@@ -8,9 +8,6 @@
 
 namespace gradmill::pipeline {
 
-/// Returns a random number that depends only on the file index and line of a row.
-[[nodiscard]] std::uint64_t position_hash(RowOrigins::Origin origin);
-
 /// Exact statistics of a column's cells as they were parsed.
 struct ColumnTotals {
   std::uint64_t missing = 0;
@@ -26,33 +23,43 @@ struct ColumnTotals {
 struct TableTotals {
   std::uint64_t rows = 0;
   std::uint64_t labelled = 0;  ///< The rows with a value in the first label column.
-  std::map<std::string, ColumnTotals> columns;
+  std::map<std::string, ColumnTotals> columns;         ///< Empty if the sample has all rows.
   std::map<std::uint64_t, std::uint64_t> file_hashes;  ///< Sums of row hashes, by file index.
   FileDecimals decimals;
   Diagnostics notes;
+  std::map<std::string, std::uint64_t> skipped_rows;  ///< See table::Table.
 };
 
 struct ProfileOptions {
   double sample_rate = 1;
-  std::uint64_t files = 1;  ///< Of the job. If there are several, their rows are hashed.
-  std::vector<std::string>
-      counted{};  ///< Columns whose values are counted even if they are unique.
+  double labelled_rate = 1;            ///< The rate for rows with a label; at least `sample_rate`.
+  std::uint64_t files = 1;             ///< Of the job. If there are several, their rows are hashed.
+  std::vector<std::string> counted{};  ///< Columns whose values are counted even if unique.
+
+  friend bool operator==(const ProfileOptions&, const ProfileOptions&) = default;
 };
 
 auto as_tuple(MaybeConst<ProfileOptions> auto& options) {
-  return std::tie(options.sample_rate, options.files, options.counted);
+  return std::tie(options.sample_rate, options.labelled_rate, options.files, options.counted);
 }
 
-/// Returns the serialised profile of a partition.
+/// Returns the share of a table's rows that planning sees. With the default `partition_bytes`, that
+/// is up to 131,072 rows, 8 million cells and 128 MiB.
+[[nodiscard]] double sample_rate_of(const PartitionedTable& table, std::uint64_t partition_bytes);
+
+/// Returns the serialised profile of a partition. A row is drawn by its position in the table, so
+/// the sample does not depend on the file format. `first_row` is Partition::first_row.
 [[nodiscard]] std::string profile_partition(const PartitionRows& rows,
+                                            std::uint64_t first_row,
                                             const table::SchemaOptions& columns,
                                             const ProfileOptions& options);
 
-/// The merged profiles of a table's partitions.
+/// The merged profiles of a table's partitions. Not thread-safe.
 ///
-/// Its sample has random rows, and a few *witnesses* of what those may miss: each class, the
-/// extreme targets and weights, and each kind of cell in each column. Schema inference therefore
-/// sees a rare class or a late typo as it would in the whole table.
+/// The sample of a small table is all its rows. That of a large table has random rows, and a few
+/// *witnesses* of what those may miss: each class, the extreme targets and weights, and each kind
+/// of cell in each column. Schema inference therefore sees a rare class or a late typo at every
+/// size.
 class TableProfile {
  public:
   /// `profiles` must be in partition order and outlive this object. Throws Error(kInvalidInput) if
@@ -60,33 +67,54 @@ class TableProfile {
   TableProfile(std::span<const std::string_view> profiles, const table::SchemaOptions& columns);
 
   [[nodiscard]] const TableTotals& totals() const { return totals_; }
+  /// Its columns name their rows as in the table. Planning converts its cells.
+  [[nodiscard]] table::Table& sample() { return sample_; }
   [[nodiscard]] const table::Table& sample() const { return sample_; }
-  [[nodiscard]] const RowOrigins& origins() const { return origins_; }  ///< Of the sample.
+  [[nodiscard]] const table::RowOrigins& origins() const { return *origins_; }  ///< Of the sample.
+  /// Returns the index in the table of each row of the sample.
+  [[nodiscard]] const std::vector<std::uint64_t>& positions() const { return positions_; }
+  /// Returns the index in the table of each partition's first row.
+  [[nodiscard]] const std::vector<std::uint64_t>& first_rows() const { return first_rows_; }
 
-  /// Returns the columns that need ProfileOptions::counted: their values are unique within a
-  /// partition but repeat in the sample, like the IDs of panel data that is sorted by time.
-  [[nodiscard]] std::vector<std::string> columns_to_count() const;
+  [[nodiscard]] bool is_complete() const { return sample_.rows() == totals_.rows; }
+  [[nodiscard]] bool has_all_labelled_rows() const { return sampled_labels_ == totals_.labelled; }
+  /// Extrapolates a number of labelled rows from the sample to the table.
+  [[nodiscard]] std::uint64_t extrapolate(std::uint64_t rows) const;
+  /// Adds to a message that counts rows of the sample that they are only a sample, if they are.
+  [[nodiscard]] Diagnostic qualify(Diagnostic diagnostic) const;
+
+  /// Returns the options with which to profile the table again, or `used` if that is unnecessary.
+  /// It is necessary if most rows lack a label, or if values are unique within a partition but
+  /// repeat in the sample, like the IDs of panel data that is sorted by time.
+  [[nodiscard]] ProfileOptions revise(ProfileOptions used) const;
 
   /// Returns the most frequent values of a column, as written. They are not counted in partitions
-  /// where they are measurements or unique. Not thread-safe.
-  [[nodiscard]] std::vector<table::ValueFrequency> frequencies(std::size_t column);
+  /// where they are measurements or unique. Requires an incomplete sample.
+  [[nodiscard]] std::vector<table::ValueFrequency> frequencies(std::size_t column) const;
 
-  /// Like table::infer_schema() for `rows`, a copy of the sample, but corrects the decisions that
-  /// depend on the number of rows.
-  [[nodiscard]] table::Schema infer_schema(table::Table& rows, table::SchemaOptions options);
+  /// Replaces a column's estimated number of distinct values, if its frequencies() had all
+  /// `values`.
+  void set_counted_values(table::ColumnSummary& column, std::uint64_t values) const;
 
-  /// Replaces the counts and ranges in the sample's schema with those of the table.
-  void complete_schema(table::Schema& schema) const;
+  /// Applies table::infer_schema() to the sample. The types, counts and warnings of the result are
+  /// those of the table, but distinct values may be estimates.
+  [[nodiscard]] table::Schema infer_schema(table::SchemaOptions options);
 
  private:
   [[nodiscard]] std::optional<table::ColumnType> corrected_type(const table::ColumnSummary& column,
-                                                                std::size_t position);
+                                                                const table::Column& parsed,
+                                                                std::size_t position) const;
+  void find_totals_row(table::Schema& schema) const;
+  void count_classes(table::Schema& schema) const;
+  void count_column(std::size_t position, table::Schema& schema) const;
 
   TableTotals totals_;
   table::Table sample_;
-  RowOrigins origins_;
+  std::shared_ptr<table::RowOrigins> origins_ = std::make_shared<table::RowOrigins>();
+  std::vector<std::uint64_t> positions_;
+  std::vector<std::uint64_t> first_rows_;
+  std::uint64_t sampled_labels_ = 0;
   std::map<std::string, std::vector<std::string_view>> counts_;  // Of each partition, by column.
-  std::map<std::size_t, std::uint64_t> distinct_;  // What frequencies() has found, by column.
 };
 
 }  // namespace gradmill::pipeline

@@ -42,6 +42,9 @@ struct DataFiles {
 /// Describes the ignored files, of which there must be at least one.
 [[nodiscard]] Diagnostic ignored_files_note(const std::vector<std::string>& ignored);
 
+/// The name of the column that DataSet::has_appended_weights refers to.
+inline constexpr const char* kAppendedWeightColumn = "(sample weight)";
+
 /// The parsed training table, the optional validation table, and the files that they came from.
 struct DataSet {
   DataFiles files;

@@ -1,13 +1,12 @@
 #include "pipeline/split/manifest.h"
 
+#include <algorithm>
 #include <set>
 
 #include "base/binary_codec.h"
 #include "base/environment.h"
 #include "base/number.h"
 #include "protocol/file_name.h"
-#include "table/read/read_table.h"
-#include "table/table_codec.h"
 
 namespace gradmill::pipeline {
 
@@ -50,9 +49,9 @@ std::vector<BlobRef> Manifest::blobs() const {
   for (const ManifestImage& image : images) {
     add(image.content);
   }
-  for (const std::optional<BlobRef>& blob : {parsed_training, parsed_validation}) {
-    if (blob) {
-      all.insert(*blob);
+  for (const auto* const table : {&parsed_training, &parsed_validation}) {
+    for (const Partition& partition : *table ? (*table)->partitions : std::vector<Partition>()) {
+      std::ranges::transform(partition.chunks(), std::inserter(all, all.end()), &Blob::ref);
     }
   }
   return {all.begin(), all.end()};
@@ -66,26 +65,6 @@ Manifest Manifest::decode(std::string_view bytes) {
                         manifest.partition_bytes > 0 &&
                         manifest.training_images <= manifest.images.size());
   return manifest;
-}
-
-DataSet Manifest::read_tables(const TrainingOptions& options, const BlobLoader& load) const {
-  const auto read = [&](const std::vector<std::string>& paths,
-                        const std::optional<BlobRef>& parsed,
-                        const table::ReadOptions& reading) {
-    table::Table rows =
-        parsed ? table::decode_table(*load(*parsed).bytes)
-               : table::read_table(paths, reading, BlobFiles(contents, load, limits.table_bytes));
-    BinaryReader::require(rows.file_ends.size() == paths.size());
-    return rows;
-  };
-  DataSet data = {.files = files, .has_appended_weights = has_appended_weights};
-  const table::ReadOptions& reading = options.reading;
-  data.training = read(files.training, parsed_training, reading);
-  if (!files.validation.empty()) {
-    data.validation =
-        read(files.validation, parsed_validation, table::options_like(data.training, reading));
-  }
-  return data;
 }
 
 PackedItems pack_items(const ItemSet& items) {

@@ -8,6 +8,7 @@
 #include "pipeline/read/blob_files.h"
 #include "pipeline/read/data_set.h"
 #include "pipeline/read/item_set.h"
+#include "pipeline/split/partition.h"
 
 namespace gradmill::pipeline {
 
@@ -31,9 +32,9 @@ struct DataLimits {
 struct Manifest {
   DataFiles files{};
   FileContents contents{};
-  // Tables that the submitter has parsed (table/table_codec.h). They replace the files' contents.
-  std::optional<BlobRef> parsed_training{};
-  std::optional<BlobRef> parsed_validation{};
+  // Tables that the submitter has parsed. They replace the files' contents.
+  std::optional<PartitionedTable> parsed_training{};
+  std::optional<PartitionedTable> parsed_validation{};
   bool has_appended_weights = false;  ///< See DataSet.
   DataLimits limits{};
   std::uint64_t partition_bytes = default_partition_bytes();
@@ -50,9 +51,6 @@ struct Manifest {
   [[nodiscard]] std::string encode() const;
   /// Safe for untrusted bytes. Throws Error(kInvalidInput).
   [[nodiscard]] static Manifest decode(std::string_view bytes);
-
-  /// Reads the tables like read_data_set(). Errors of `load` propagate.
-  [[nodiscard]] DataSet read_tables(const TrainingOptions& options, const BlobLoader& load) const;
 };
 
 /// Items that share chunks of a few megabytes, which saves a call and an fsync per item.

@@ -3,7 +3,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <charconv>
 #include <set>
 #include <utility>
 
@@ -61,7 +60,7 @@ table::FileTable read_parquet_range(const FileRange& range,
                                     const table::ReadOptions& options,
                                     std::uint64_t bytes_max,
                                     const BlobLoader& load,
-                                    RowOrigins& origins,
+                                    table::RowOrigins& origins,
                                     const std::stop_token& stop) {
   table::ByteInput input(std::make_unique<SparseCopy>(range, load), range.path, bytes_max);
   table::FileTable file;
@@ -78,7 +77,7 @@ table::FileTable read_parquet_range(const FileRange& range,
 table::FileTable read_text_range(const FileRange& range,
                                  table::ReadOptions options,
                                  const BlobLoader& load,
-                                 RowOrigins& origins) {
+                                 table::RowOrigins& origins) {
   const TextRange& text = range.text.value();
   BinaryReader::require(text.columns > 0 && text.columns <= text.layout.width &&
                         (text.names.empty() || text.names.size() == text.layout.width));
@@ -94,7 +93,7 @@ table::FileTable read_text_range(const FileRange& range,
   std::vector<std::uint64_t> lines;
   table::FileTable file = table::read_text_rows(input, options, layout, lines);
   table::Table& rows = file.table;
-  rows.origins = model::rows_from(0, rows.rows());
+  rows.tracked_rows = model::rows_from(0, rows.rows());
   if (!text.header_row.empty()) {
     require_input(!lines.empty() && lines.front() == layout.first_line,
                   file.name + ": its header is not a regular row; remove the lines above it");
@@ -112,14 +111,30 @@ table::FileTable read_text_range(const FileRange& range,
           fmt::format("{}: line {} has a value in column {}, which has no name and is empty in the "
                       "first rows; name it in a header",
                       file.name,
-                      lines[rows.origins[value.row()]],
+                      lines[rows.tracked_rows[value.row()]],
                       rows.columns.size()));
     }
   }
-  for (const std::uint32_t row : std::exchange(rows.origins, {})) {
+  for (const std::uint32_t row : std::exchange(rows.tracked_rows, {})) {
     origins.rows.push_back({range.file, lines[row]});
   }
   return file;
+}
+
+PartitionRows read_parsed(const Partition& partition, std::string_view bytes) {
+  table::Table rows = table::decode_table(bytes);
+  const auto origins = std::make_shared<table::RowOrigins>();
+  origins->unit = table::RowOrigins::Unit::kRowOfTable;
+  for (const FileRange& range : partition.ranges) {
+    BinaryReader::require(range.rows <= rows.rows() - origins->rows.size());
+    origins->paths[range.file] = range.path;
+    for (std::uint64_t n = 0; n < range.rows; ++n) {
+      origins->rows.push_back({range.file, partition.first_row + origins->rows.size() + 1});
+    }
+  }
+  BinaryReader::require(origins->rows.size() == rows.rows());
+  table::set_origins(rows, origins);
+  return {std::move(rows), origins, {}};
 }
 
 void add_decimal(FileDecimals& all,
@@ -159,6 +174,9 @@ std::uint64_t Partition::rows() const {
 std::vector<Blob> Partition::chunks() const {
   std::set<BlobRef> seen;
   std::vector<Blob> all;
+  if (parsed) {
+    all.push_back({*parsed, nullptr});
+  }
   for (const FileRange& range : ranges) {
     for (const auto& [offset, content] : range.contents) {
       for (const FileExtent& extent : content) {
@@ -171,27 +189,6 @@ std::vector<Blob> Partition::chunks() const {
   return all;
 }
 
-std::string RowOrigins::describe(std::size_t row) const {
-  return fmt::format("{} {} of {}",
-                     has_lines ? "line" : "row",
-                     rows.at(row).line,
-                     plain_line(paths.at(rows.at(row).file)));
-}
-
-Diagnostic RowOrigins::locate(Diagnostic diagnostic) const {
-  constexpr std::string_view kPhrase = " in row ";
-  std::string& text = diagnostic.message;
-  if (const std::size_t at = text.rfind(kPhrase); at != std::string::npos) {
-    std::size_t row = 0;
-    const char* const end =
-        std::from_chars(&text[at + kPhrase.size()], &text[text.size()], row).ptr;
-    if (row >= 1 && row <= rows.size()) {
-      text = text.substr(0, at) + " in " + describe(row - 1) + end;
-    }
-  }
-  return diagnostic;
-}
-
 void merge_decimals(FileDecimals& all, const FileDecimals& next) {
   for (const auto& [path, columns] : next) {
     for (const auto& [column, decimal] : columns) {
@@ -200,9 +197,7 @@ void merge_decimals(FileDecimals& all, const FileDecimals& next) {
   }
 }
 
-void add_column_decimals(FileDecimals& all,
-                         const table::Column& column,
-                         const RowOrigins& origins) {
+void add_column_decimals(FileDecimals& all, const table::Column& column) {
   // Among decimal commas, a number with a point is a literal. Numbers in free text do not matter.
   const auto has_commas = [](const auto& file) { return file.second.at("") == ','; };
   const auto is_number = [](table::Cell cell) { return cell.is_number(); };
@@ -219,7 +214,7 @@ void add_column_decimals(FileDecimals& all,
     }
     const bool by_point = table::parse_formatted_number(text, '.') == cell.number();
     const bool by_comma = table::parse_formatted_number(text, ',') == cell.number();
-    const auto file = all.find(origins.paths.at(origins.rows.at(row).file));
+    const auto file = all.find(column.origins->paths.at(column.origins->rows.at(row).file));
     if (by_point != by_comma && file != all.end() && has_commas(*file)) {
       add_decimal(all, file->first, column.name, by_point ? '.' : ',');
     }
@@ -232,16 +227,20 @@ PartitionRows read_partition(const Partition& partition,
                              const std::stop_token& stop) {
   BinaryReader::require(!partition.ranges.empty());
   const BlobLoader load = loader_of({chunks.begin(), chunks.end()});
-  PartitionRows result;
+  if (partition.parsed) {
+    return read_parsed(partition, *load(*partition.parsed).bytes);
+  }
+  const auto origins = std::make_shared<table::RowOrigins>();
+  PartitionRows result = {{}, origins, {}};
   std::vector<table::FileTable> files;
   std::vector<std::string> paths;
   for (const FileRange& range : partition.ranges) {
-    result.origins.paths[range.file] = paths.emplace_back(range.path);
-    result.origins.has_lines = range.text.has_value();
+    origins->paths[range.file] = paths.emplace_back(range.path);
+    origins->unit =
+        range.text ? table::RowOrigins::Unit::kLineOfFile : table::RowOrigins::Unit::kRowOfFile;
     table::FileTable& file = files.emplace_back(
-        range.text
-            ? read_text_range(range, options, load, result.origins)
-            : read_parquet_range(range, options, partition.bytes_max, load, result.origins, stop));
+        range.text ? read_text_range(range, options, load, *origins)
+                   : read_parquet_range(range, options, partition.bytes_max, load, *origins, stop));
     for (table::Column& column : file.table.columns) {
       table::apply_na_values(column, options.format);
     }
@@ -259,10 +258,12 @@ PartitionRows read_partition(const Partition& partition,
     table::add_partition_columns(
         result.table, paths, {.format = options.format, .expected = partition.keys});
   }
+  table::set_origins(result.table, origins);
   return result;
 }
 
-Diagnostics condense(const Diagnostics& of_partitions) {
+Diagnostics condense(const Diagnostics& of_partitions,
+                     const std::map<std::string, std::uint64_t>& skipped_rows) {
   Diagnostics kept;
   std::map<std::pair<std::string, std::string>, std::size_t> counts;
   for (const Diagnostic& diagnostic : of_partitions) {
@@ -272,7 +273,10 @@ Diagnostics condense(const Diagnostics& of_partitions) {
   }
   for (Diagnostic& first : kept) {
     if (const std::size_t count = counts[{first.code, first.column}]; count > 1) {
-      first.message += fmt::format(" (the first of {} such reports on parts of the table)", count);
+      first.message +=
+          skipped_rows.contains(first.code)
+              ? fmt::format(" (in one partition; {} rows in all)", skipped_rows.at(first.code))
+              : fmt::format(" (the first of {} such reports on parts of the table)", count);
     }
   }
   return kept;

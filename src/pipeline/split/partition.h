@@ -55,15 +55,26 @@ struct FileRange {
   std::uint64_t rows = 0;       ///< For text, it includes blank lines and comments.
 };
 
-/// A range of a large file, or several small files.
+/// Consecutive rows of a table: a range of a large file, several small files, or parsed rows.
 struct Partition {
   std::vector<FileRange> ranges{};
+  /// If set, the rows from table::encode_table(). The ranges then only count each file's rows.
+  std::optional<BlobRef> parsed{};
+  std::uint64_t first_row = 0;           ///< The sum of rows() over the preceding partitions.
   std::vector<std::string> keys{};       ///< The `key=value` directories that are columns.
   std::uint64_t bytes_max = UINT64_MAX;  ///< See DataLimits::table_bytes.
 
   [[nodiscard]] std::uint64_t rows() const;
   /// Returns the blobs that it refers to, without bytes or duplicates.
   [[nodiscard]] std::vector<Blob> chunks() const;
+};
+
+struct PartitionedTable {
+  std::vector<Partition> partitions{};
+  std::uint64_t rows = 0;  ///< See FileRange::rows.
+  std::uint64_t columns = 0;
+  std::uint64_t bytes = 0;  ///< Roughly, as uncompressed text.
+  Diagnostics notes{};      ///< Of the reader, apart from those that read_partition() adds.
 };
 
 auto as_tuple(MaybeConst<TextRange> auto& text) {
@@ -73,28 +84,11 @@ auto as_tuple(MaybeConst<FileRange> auto& range) {
   return std::tie(range.file, range.path, range.text, range.contents, range.first_row, range.rows);
 }
 auto as_tuple(MaybeConst<Partition> auto& partition) {
-  return std::tie(partition.ranges, partition.keys, partition.bytes_max);
+  return std::tie(
+      partition.ranges, partition.parsed, partition.first_row, partition.keys, partition.bytes_max);
 }
-
-/// Where the rows of a table were read.
-struct RowOrigins {
-  struct Origin {
-    std::uint64_t file = 0;
-    std::uint64_t line = 0;  ///< From 1. In Parquet, the row.
-  };
-
-  std::vector<Origin> rows;
-  std::map<std::uint64_t, std::string> paths;  ///< By file index.
-  bool has_lines = true;
-
-  /// Returns a phrase such as "line 7 of a.csv".
-  [[nodiscard]] std::string describe(std::size_t row) const;
-  /// Replaces the table's row number after "in row" in a message with describe().
-  [[nodiscard]] Diagnostic locate(Diagnostic diagnostic) const;
-};
-
-auto as_tuple(MaybeConst<RowOrigins> auto& origins) {
-  return std::tie(origins.rows, origins.paths, origins.has_lines);
+auto as_tuple(MaybeConst<PartitionedTable> auto& table) {
+  return std::tie(table.partitions, table.rows, table.columns, table.bytes, table.notes);
 }
 
 /// The decimal separators that were detected, by path and column. The column "" is the whole file.
@@ -106,11 +100,11 @@ void merge_decimals(FileDecimals& all, const FileDecimals& next);
 /// Adds the separator with which the points in `column` were read, in files with decimal commas.
 /// There, each partition infers from its own rows whether 1.234 is a fraction. Throws like
 /// merge_decimals().
-void add_column_decimals(FileDecimals& all, const table::Column& column, const RowOrigins& origins);
+void add_column_decimals(FileDecimals& all, const table::Column& column);
 
 struct PartitionRows {
-  table::Table table;  ///< May have no rows.
-  RowOrigins origins;
+  table::Table table;                                ///< May have no rows.
+  std::shared_ptr<const table::RowOrigins> origins;  ///< Those of its columns.
   FileDecimals decimals;
 };
 
@@ -121,7 +115,9 @@ struct PartitionRows {
                                            std::span<const Blob> chunks,
                                            const std::stop_token& stop = {});
 
-/// Keeps the first diagnostic of each code and column, and adds the number of the others to it.
-[[nodiscard]] Diagnostics condense(const Diagnostics& of_partitions);
+/// Keeps the first diagnostic of each code and column. If there are others, it also reports the
+/// table's `skipped_rows` with that code, or else their number.
+[[nodiscard]] Diagnostics condense(const Diagnostics& of_partitions,
+                                   const std::map<std::string, std::uint64_t>& skipped_rows = {});
 
 }  // namespace gradmill::pipeline

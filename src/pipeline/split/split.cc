@@ -6,6 +6,7 @@
 
 #include "base/binary_codec.h"
 #include "base/plain_text.h"
+#include "model/signature.h"
 #include "table/read/array_table.h"
 #include "table/read/csv/quoted_lines.h"
 #include "table/read/csv/text_buffer.h"
@@ -17,14 +18,6 @@
 
 namespace gradmill::pipeline {
 namespace {
-
-std::uint64_t content_size(const FileContent& content) {
-  std::uint64_t bytes = 0;
-  for (const FileExtent& extent : content) {
-    bytes += extent.bytes;
-  }
-  return bytes;
-}
 
 /// Returns the part of the range [begin, end) that lies within a file.
 FileContent content_range(const FileContent& content, std::uint64_t begin, std::uint64_t end) {
@@ -183,6 +176,7 @@ class FileSplitter {
     require_input(table_.rows > 0, plain_line(paths_.front()) + ": has a header but no data rows");
     table::add_partition_columns(keys, paths_, options_);
     std::ranges::copy(keys.notes, std::back_inserter(table_.notes));
+    table_.columns += keys.columns.size();
     for (Partition& partition : table_.partitions) {
       std::ranges::transform(
           keys.columns, std::back_inserter(partition.keys), &table::Column::name);
@@ -212,7 +206,8 @@ class FileSplitter {
       require_input(
           table_.partitions.size() < kShardsMax,
           fmt::format("the table has more than {} partitions; use fewer rows", kShardsMax));
-      table_.partitions.push_back({.bytes_max = manifest_.limits.table_bytes});
+      table_.partitions.push_back(
+          {.first_row = table_.rows, .bytes_max = manifest_.limits.table_bytes});
       last_bytes_ = 0;
     }
     last_bytes_ += bytes;
@@ -248,6 +243,7 @@ class FileSplitter {
       range.contents[index.footer_offset] = footer;
       range.contents[group.begin] = content_range(content, group.begin, group.end);
       count_extents(range.contents[group.begin]);
+      table_.columns = group.columns;
       rows += group.rows;
       bytes += bytes_as_text(group);
       input.check_size(2 * (range.first_row + rows) * group.columns);
@@ -281,9 +277,14 @@ class FileSplitter {
                                               kRowsPerFileMin + kRowsOfAllFiles / paths_.size(),
                                               texts[n].range.layout));
       options.format.prefers_decimal_comma |= starts.back().decimal == ',';
-      std::ranges::copy(starts.back().table.notes, std::back_inserter(table_.notes));
+      const table::Table& start = starts.back().table;
+      std::ranges::copy_if(  // The partitions count the rows that they skip.
+          start.notes,
+          std::back_inserter(table_.notes),
+          [&](const Diagnostic& note) { return !start.skipped_rows.contains(note.code); });
     }
     const table::Table joined = table::join_files(starts, options_);
+    table_.columns = joined.columns.size();
     for (std::size_t n = 0, row = 0; n < paths_.size(); row = joined.file_ends[n++]) {
       const table::FileTable& start = starts[n];
       TextRange& range = texts[n].range;
@@ -339,24 +340,32 @@ class FileSplitter {
   PartitionedTable table_;
 };
 
-}  // namespace
-
-std::uint64_t total_file_bytes(std::span<const std::string> paths, const FileContents& contents) {
+/// Estimates the size of a table like bytes_as_text().
+std::uint64_t bytes_as_text(const table::Table& rows) {
   std::uint64_t bytes = 0;
-  for (const std::string& path : paths) {
-    bytes += contents.contains(path) ? content_size(contents.at(path)) : 0;
+  for (const table::Column& column : rows.columns) {
+    bytes += std::max<std::uint64_t>(8 * rows.rows(), column.texts.bytes());
   }
   return bytes;
 }
 
-bool can_split(std::span<const std::string> paths,
-               const FileContents& contents,
-               std::uint64_t bytes_min,
-               const BlobLoader& load) {
+}  // namespace
+
+bool has_ranges(std::span<const std::string> paths,
+                const Manifest& manifest,
+                std::uint64_t partitions_min,
+                const BlobLoader& load) {
+  const FileContents& contents = manifest.contents;
+  const std::uint64_t bytes_min = partitions_min * manifest.partition_bytes;
+  std::uint64_t stored_bytes = 0;
+  for (const std::string& path : paths) {
+    if (!contents.contains(path)) {
+      return false;
+    }
+    stored_bytes += content_size(contents.at(path));
+  }
   constexpr std::uint64_t kCompressionMax = 64;  // Small files are not even opened.
-  if (!std::ranges::all_of(paths,
-                           [&](const std::string& path) { return contents.contains(path); }) ||
-      total_file_bytes(paths, contents) * kCompressionMax < bytes_min) {
+  if (stored_bytes * kCompressionMax < bytes_min) {
     return false;
   }
   std::uint64_t bytes = 0;
@@ -381,16 +390,37 @@ bool can_split(std::span<const std::string> paths,
   return bytes >= bytes_min && (parquet_files == 0 || parquet_files == paths.size());
 }
 
-std::optional<PartitionedTable> split_files(std::span<const std::string> paths,
-                                            const Manifest& manifest,
-                                            const table::ReadOptions& options,
-                                            std::uint64_t bytes_min,
-                                            StageRunner& runner) {
-  return decode_binary<std::optional<PartitionedTable>>(runner.once([&] {
-    return encode_binary(can_split(paths, manifest.contents, bytes_min, runner.loader())
-                             ? std::optional(FileSplitter(paths, manifest, options, runner).split())
-                             : std::nullopt);
-  }));
+PartitionedTable split_into_ranges(std::span<const std::string> paths,
+                                   const Manifest& manifest,
+                                   const table::ReadOptions& options,
+                                   StageRunner& runner) {
+  return decode_binary<PartitionedTable>(runner.once(
+      [&] { return encode_binary(FileSplitter(paths, manifest, options, runner).split()); }));
+}
+
+PartitionedTable split_rows(const table::Table& rows,
+                            std::span<const std::string> paths,
+                            std::uint64_t partition_bytes,
+                            const std::function<BlobRef(std::string)>& keep) {
+  PartitionedTable split = {{}, rows.rows(), rows.columns.size(), bytes_as_text(rows), rows.notes};
+  const std::uint64_t count =
+      std::min({1 + split.bytes / partition_bytes, split.rows, std::uint64_t{kShardsMax}});
+  for (std::uint64_t n = 0, file = 0; n < count; ++n) {
+    const std::uint64_t first = n * split.rows / count;
+    const std::uint64_t end = (n + 1) * split.rows / count;
+    Partition& partition = split.partitions.emplace_back(Partition{.first_row = first});
+    partition.parsed = keep(count == 1 ? table::encode_table(rows)
+                                       : table::encode_table(table::select_rows(
+                                             rows, model::rows_from(first, end - first))));
+    for (std::uint64_t row = first; row < end; row += partition.ranges.back().rows) {
+      while (rows.file_ends.at(file) <= row) {
+        ++file;
+      }
+      partition.ranges.push_back(
+          {.file = file, .path = paths[file], .rows = std::min(end, rows.file_ends[file]) - row});
+    }
+  }
+  return split;
 }
 
 }  // namespace gradmill::pipeline

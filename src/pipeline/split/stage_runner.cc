@@ -40,79 +40,6 @@ std::string run_stage_here(TaskInput input, StageRunner& runner, const std::stop
 /// Unwinds a workflow that must wait for tasks.
 struct Suspension : std::exception {};
 
-/// Each call of once() or run() is a round, whose results are outputs of the job.
-class ReplayingRunner final : public StageRunner {
- public:
-  ReplayingRunner(const job::DurableState& state,
-                  const BlobLoader& load,
-                  std::stop_token stop,
-                  job::WorkflowStep& step)
-      : outputs_(state.outputs), load_(load), stop_(std::move(stop)), step_(step) {}
-
-  Blob load(const BlobRef& ref) override {
-    throw_if_stopped(stop_);
-    return added_.contains(ref) ? Blob{ref, added_.at(ref)} : load_(ref);
-  }
-
-  std::string once(const std::function<std::string()>& compute) override {
-    const TaskKey key = last_ = {last_.round + 1, 0};
-    const auto found = outputs_.find(job::output_key(key));
-    return std::string(*load(found != outputs_.end() ? found->second : add(key, compute())).bytes);
-  }
-
-  BlobRef keep(std::string bytes) override {
-    ++last_.shard;
-    return add(last_, std::move(bytes));
-  }
-
-  std::vector<BlobRef> run(std::vector<StageCall> calls) override {
-    const std::uint32_t round = ++last_.round;
-    std::vector<BlobRef> results;
-    for (std::uint32_t n = 0; n < calls.size(); ++n) {
-      if (const auto found = outputs_.find(job::output_key({round, n})); found != outputs_.end()) {
-        results.push_back(found->second);
-      } else {
-        step_.tasks.push_back({.key = {round, n},
-                               .input = calls[n].input,
-                               .rows = std::max<std::uint64_t>(1, calls[n].rows),
-                               .output_bytes_max = kStageOutputBytesMax,
-                               .items = calls[n].items});
-      }
-    }
-    if (!step_.tasks.empty()) {
-      throw Suspension();
-    }
-    const bool were_checked =
-        outputs_.lower_bound(job::output_key({round + 1, 0})) != outputs_.end();
-    for (std::uint32_t n = 0; n < calls.size() && !were_checked; ++n) {
-      std::optional<Diagnostic> error = stage_error(load(results[n]));
-      if (error && error->code == "missing_extra") {
-        results[n] = add({round, n}, run_stage_here(calls[n].input, *this, stop_));
-        error = stage_error(load(results[n]));
-      }
-      if (error) {
-        throw invalid_input(*error);
-      }
-    }
-    return results;
-  }
-
- private:
-  BlobRef add(TaskKey key, std::string bytes) {
-    const BlobRef ref = {sha256(bytes), bytes.size()};
-    added_[ref] = share_or_spill(std::move(bytes));
-    step_.commit.outputs[job::output_key(key)] = {ref, added_[ref]};
-    return ref;
-  }
-
-  const std::map<std::uint64_t, BlobRef>& outputs_;
-  const BlobLoader& load_;
-  const std::stop_token stop_;
-  job::WorkflowStep& step_;
-  std::map<BlobRef, SharedBytes> added_;
-  TaskKey last_;
-};
-
 }  // namespace
 
 std::string run_with_status(job::Stage stage, const job::StageInput& input) try {
@@ -157,7 +84,8 @@ FileContent LocalStageRunner::add_file(const std::string& path) {
 
 Blob LocalStageRunner::load(const BlobRef& ref) {
   throw_if_stopped(stop_);
-  return {ref, blobs_.at(ref)()};
+  const auto found = blobs_.find(ref);
+  return found != blobs_.end() ? Blob{ref, found->second()} : others_(ref);
 }
 
 BlobRef LocalStageRunner::keep(std::string bytes) {
@@ -186,17 +114,78 @@ std::vector<BlobRef> LocalStageRunner::run(std::vector<StageCall> calls) {
   return results;
 }
 
-job::WorkflowStep replay(const job::DurableState& state,
-                         const BlobLoader& load,
-                         const std::stop_token& stop,
-                         const std::function<void(StageRunner&, job::WorkflowStep&)>& workflow) {
-  job::WorkflowStep step = {{state.summary}};
-  ReplayingRunner runner(state, load, stop, step);
+job::WorkflowStep JobStageRunner::replay(const job::DurableState& state,
+                                         const BlobLoader& load,
+                                         const std::stop_token& stop,
+                                         const std::function<void(JobStageRunner&)>& workflow) {
+  JobStageRunner runner(state, load, stop);
   try {
-    workflow(runner, step);
+    workflow(runner);
   } catch (const Suspension&) {  // The step has the tasks.
   }
-  return step;
+  return std::move(runner.step_);
+}
+
+Blob JobStageRunner::load(const BlobRef& ref) {
+  throw_if_stopped(stop_);
+  return added_.contains(ref) ? Blob{ref, added_.at(ref)} : load_(ref);
+}
+
+std::string JobStageRunner::once(const std::function<std::string()>& compute) {
+  const TaskKey key = last_ = {last_.round + 1, 0};
+  const auto found = outputs_.find(job::output_key(key));
+  return std::string(*load(found != outputs_.end() ? found->second : add(key, compute())).bytes);
+}
+
+BlobRef JobStageRunner::keep(std::string bytes) {
+  ++last_.shard;
+  return add(last_, std::move(bytes));
+}
+
+std::vector<BlobRef> JobStageRunner::await(
+    std::size_t count, const std::function<job::Task(std::uint32_t)>& make_task) {
+  std::vector<BlobRef> results;
+  for (TaskKey key = {++last_.round, 0}; key.shard < count; ++key.shard) {
+    if (const auto found = outputs_.find(job::output_key(key)); found != outputs_.end()) {
+      results.push_back(found->second);
+    } else {
+      step_.tasks.emplace_back(make_task(key.shard)).key = key;
+    }
+  }
+  if (!step_.tasks.empty()) {
+    throw Suspension();
+  }
+  return results;
+}
+
+std::vector<BlobRef> JobStageRunner::run(std::vector<StageCall> calls) {
+  std::vector<BlobRef> results = await(calls.size(), [&](std::uint32_t n) {
+    return job::Task{.key = {},
+                     .input = calls[n].input,
+                     .rows = std::max<std::uint64_t>(1, calls[n].rows),
+                     .output_bytes_max = kStageOutputBytesMax,
+                     .items = calls[n].items};
+  });
+  const bool were_checked =
+      outputs_.lower_bound(job::output_key({last_.round + 1, 0})) != outputs_.end();
+  for (std::uint32_t n = 0; n < calls.size() && !were_checked; ++n) {
+    std::optional<Diagnostic> error = stage_error(load(results[n]));
+    if (error && error->code == "missing_extra") {
+      results[n] = add({last_.round, n}, run_stage_here(calls[n].input, *this, stop_));
+      error = stage_error(load(results[n]));
+    }
+    if (error) {
+      throw invalid_input(*error);
+    }
+  }
+  return results;
+}
+
+BlobRef JobStageRunner::add(TaskKey key, std::string bytes) {
+  const BlobRef ref = {sha256(bytes), bytes.size()};
+  added_[ref] = share_or_spill(std::move(bytes));
+  step_.commit.outputs[job::output_key(key)] = {ref, added_[ref]};
+  return ref;
 }
 
 }  // namespace gradmill::pipeline

@@ -49,7 +49,9 @@ class StageRunner {
 /// instead of digests.
 class LocalStageRunner final : public StageRunner {
  public:
-  LocalStageRunner(int threads, std::stop_token stop) : threads_(threads), stop_(std::move(stop)) {}
+  /// `others` provides the blobs that this runner has not created.
+  LocalStageRunner(int threads, std::stop_token stop, BlobLoader others = loader_of({}))
+      : threads_(threads), stop_(std::move(stop)), others_(std::move(others)) {}
 
   /// Returns the content of a regular file, as chunks that load() reads on demand.
   [[nodiscard]] FileContent add_file(const std::string& path);
@@ -66,15 +68,45 @@ class LocalStageRunner final : public StageRunner {
 
   int threads_;
   std::stop_token stop_;
+  BlobLoader others_;
   std::map<BlobRef, std::function<SharedBytes()>> blobs_;
 };
 
-/// Replays `workflow` on a job's outputs until it needs tasks or ends, and returns the job's next
-/// step, which the workflow may complete. A task whose node lacks a Python extra is run here.
-[[nodiscard]] job::WorkflowStep replay(
-    const job::DurableState& state,
-    const BlobLoader& load,
-    const std::stop_token& stop,
-    const std::function<void(StageRunner&, job::WorkflowStep&)>& workflow);
+/// Replays a workflow on a job's outputs. Each call of once(), run() or await() is a step, whose
+/// results are outputs of the job. A task whose node lacks a Python extra is run here.
+class JobStageRunner final : public StageRunner {
+ public:
+  /// Runs `workflow` until it needs tasks or ends, and returns the job's next step.
+  [[nodiscard]] static job::WorkflowStep replay(
+      const job::DurableState& state,
+      const BlobLoader& load,
+      const std::stop_token& stop,
+      const std::function<void(JobStageRunner&)>& workflow);
+
+  /// Returns the job's next step, which the workflow may complete.
+  [[nodiscard]] job::WorkflowStep& step() { return step_; }
+
+  [[nodiscard]] Blob load(const BlobRef& ref) override;
+  [[nodiscard]] std::string once(const std::function<std::string()>& compute) override;
+  [[nodiscard]] BlobRef keep(std::string bytes) override;
+  [[nodiscard]] std::vector<BlobRef> run(std::vector<StageCall> calls) override;
+  /// Like run(), for `count` tasks of any kind. Sets their keys, and does not interpret their
+  /// outputs.
+  [[nodiscard]] std::vector<BlobRef> await(
+      std::size_t count, const std::function<job::Task(std::uint32_t)>& make_task);
+
+ private:
+  JobStageRunner(const job::DurableState& state, const BlobLoader& load, std::stop_token stop)
+      : outputs_(state.outputs), load_(load), stop_(std::move(stop)), step_{{state.summary}} {}
+
+  BlobRef add(TaskKey key, std::string bytes);
+
+  const std::map<std::uint64_t, BlobRef>& outputs_;
+  const BlobLoader& load_;
+  const std::stop_token stop_;
+  job::WorkflowStep step_;
+  std::map<BlobRef, SharedBytes> added_;
+  TaskKey last_;
+};
 
 }  // namespace gradmill::pipeline

@@ -11,7 +11,6 @@
 #include "ml/learners/cnn/image_shard.h"
 #include "pipeline/embed/head_training.h"
 #include "pipeline/encode/stored_shards.h"
-#include "pipeline/encode/table_encoding.h"
 #include "pipeline/vision/cnn_recipe.h"
 #include "pipeline/vision/image_decoding.h"
 #include "protocol/row_warnings.h"
@@ -29,29 +28,25 @@ struct ImageRow {
   [[nodiscard]] auto order() const { return std::tie(block, label, key); }
 };
 
-/// Joins the pixels with the labels and weights of the planned tables.
-std::vector<ImageRow> labelled_images(const TablePlan& plan, std::vector<DecodedImage> images) {
-  std::erase_if(images, [](const DecodedImage& image) { return image.error.has_value(); });
+/// Reads back the shards of plan_labels(), and gives each row its pixels.
+std::vector<ImageRow> labelled_images(const TrainingJob& job,
+                                      const std::vector<DecodedImage>& images) {
+  const std::size_t classes = job.specification.learner()->problem().outputs;
   std::vector<ImageRow> all;
-  const auto add = [&](const table::Table& table, const model::Rows& rows, bool is_held_out) {
-    const std::vector<std::uint16_t> labels = plan.signature.ground_truth(table, rows).labels;
-    const std::vector<double>& factors = plan.weights.of_class;
-    for (std::size_t n = 0; n < rows.size(); ++n) {
-      const DecodedImage& image =
-          images.at(rows[n] + (is_held_out ? plan.data.training.rows() : 0));
+  for (std::size_t n = 0; n < job.blobs.size(); ++n) {
+    const ml::Shard shard = formats::decode_shard(*job.blobs[n].bytes);
+    const bool is_held_out = n >= job.specification.shards.size();
+    for (std::size_t row = 0; row < shard.rows; ++row) {
+      const DecodedImage& image = images.at(static_cast<std::size_t>(shard.value(row, 0)));
       require_input(
-          labels[n] < plan.signature.labels.size(),
+          shard.labels[row] < classes,
           "the validation images have a class without readable training images; remove it");
       all.push_back({static_cast<std::uint8_t>(is_held_out ? 0 : 1),
-                     labels[n],
+                     shard.labels[row],
                      image.key,
-                     factors.empty() ? 1 : static_cast<float>(factors.at(labels[n])),
+                     shard.weights.empty() ? 1 : shard.weights[row],
                      image.pixels});
     }
-  };
-  add(plan.data.training, plan.rows, false);
-  for (const model::Rows& rows : plan.validation_shards) {
-    add(plan.data.validation.value(), rows, true);
   }
   return all;
 }
@@ -102,23 +97,30 @@ Blob image_shard(const std::vector<ImageRow>& rows, std::size_t first, std::size
   return store_joined_shard(parts);
 }
 
-/// Plans the labels, weights and metric as for a head, whose other results are then replaced.
-TablePlan plan_labels(const Manifest& manifest,
-                      TrainingOptions options,
-                      const DecodedImages& decoded) {
+/// Plans the labels, weights and metric as for a head, whose only feature is the index of an image.
+TrainingJob plan_labels(const Manifest& manifest,
+                        TrainingOptions options,
+                        const DecodedImages& decoded) {
   ItemEmbeddings items = {.width = 1};
+  std::map<Digest, float> indices;
   RowWarnings changes;
   for (const DecodedImage& image : decoded.images) {
+    indices.try_emplace(image.key, static_cast<float>(items.keys.size()));
     items.keys.push_back(image.key);
     changes.add(static_cast<float>(image.warning));
     if (image.error) {
       items.errors[image.key] = *image.error;
     }
   }
-  options.strategy = Strategy::kEnsemble;
-  TablePlan plan = plan_image_table(manifest, std::move(options), items);
-  plan.job.schema.warnings = changes.appended_to(std::move(plan.job.schema.warnings));
-  return plan;
+  options.values.erase("shards");
+  options.values["strategy"] = "ensemble";
+  EncodedTable encoded = encode_image_table(manifest, options, items);
+  encoded.plan.join.reports_repeats = false;  // Copies are held out together.
+  TrainingJob job = join_partitions(std::move(encoded), options, [&](std::string_view key) {
+    return std::span<const float>(&indices.at(parse_digest(key).value()), 1);
+  });
+  job.schema.warnings = changes.appended_to(std::move(job.schema.warnings));
+  return job;
 }
 
 Diagnostic cnn_recipe_note(const ml::CnnConfig& config,
@@ -180,13 +182,18 @@ TrainingJob plan_cnn_job(const SourcePlan& source,
                                      options.feature_bytes_max >> 20U));
   }
   const DecodedImages decoded = decode_images(manifest.images, config.image_size, runner);
-  TablePlan labels = plan_labels(manifest, options, decoded);
-  std::vector<ImageRow> rows = labelled_images(labels, decoded.images);
-  TrainingJob job = std::move(labels.job);
+  TrainingJob job = plan_labels(manifest, options, decoded);
+  std::vector<ImageRow> rows = labelled_images(job, decoded.images);
+  std::vector<std::string> labels;
+  std::ranges::transform(
+      job.schema.classes, std::back_inserter(labels), &table::ValueFrequency::value);
   EnsemblePlan& plan = std::get<EnsemblePlan>(job.specification.plan);
-  if (!labels.data.validation) {
-    plan.table.validation_rows = hold_out_images(rows, labels.signature.labels);
+  if (plan.validation.empty()) {
+    plan.table.validation_rows = hold_out_images(rows, labels);
   }
+  job.blobs.clear();
+  job.specification.shards.clear();
+  plan.validation.clear();
   const auto trained = static_cast<std::size_t>(std::ranges::count(rows, 1, &ImageRow::block));
   require_input(trained >= 2, "too few distinct images remain for training; add images");
 
@@ -195,13 +202,12 @@ TrainingJob plan_cnn_job(const SourcePlan& source,
   for (std::size_t n = 0; n < shards; ++n) {
     job.specification.shards.push_back(job.blobs.emplace_back(image_shard(rows, n, shards)).ref);
   }
-  config.classes = static_cast<std::uint32_t>(labels.signature.labels.size());
+  config.classes = static_cast<std::uint32_t>(labels.size());
   config.metric = plan.metric;
   config.positive_class = plan.positive_class;
   choose_cnn_schedule(config, options, trained, shards);
   plan.portfolio = {.candidates = {ml::make_cnn_learner(config)}, .goal = plan.portfolio.goal};
   plan.runtime = source.runtime;
-  plan.table.backbone.reset();
   if (backbone) {
     plan.initial_weights =
         job.blobs.emplace_back(make_blob(std::string(backbone->backbone->weights))).ref;

@@ -13,7 +13,7 @@ void check_class_sizes(const ImageSet& images);
 
 /// The workflow of a SourcePlan that trains a network: decodes the images, holds some out, and
 /// stores the pixels as shards. The job does not depend on the names or the order of the images.
-/// Throws like plan_and_encode().
+/// Throws like encode_table().
 [[nodiscard]] TrainingJob plan_cnn_job(const SourcePlan& source,
                                        const Manifest& manifest,
                                        const TrainingOptions& options,

@@ -136,13 +136,13 @@ std::string predict_stage(const job::StageInput& task) {
   if (part.rows == 0) {
     return encode_binary(part);
   }
-  const std::string name = "the partition from " + rows.origins.describe(0);
+  const std::string name = "the partition from " + rows.origins->describe(0);
   const PredictionInput input =
       table_part_input(signature, std::move(rows.table), name, options.keep, imputes_all);
   const auto used = signature.used_columns();
   for (const table::Column& column : input.table.columns) {
     if (used.contains(column.name)) {
-      add_column_decimals(part.decimals, column, rows.origins);
+      add_column_decimals(part.decimals, column);
     }
   }
   Predictions predicted = predict_range(*loaded, input, 0, input.rows(), {task.threads, task.stop});
@@ -156,13 +156,12 @@ std::string predict_stage(const job::StageInput& task) {
     count_misclassified(input, signature, predictions, part);
   }
   for (Diagnostic& warning : part.warnings) {
-    warning = rows.origins.locate(warning);
     warning.message.insert(0, name + ": ");
   }
   for (std::size_t row = 0; row < part.rows; ++row) {
     if (const std::optional<RowError> error = predictions.error_at(row);
         error && ++part.errors == 1) {
-      part.first_error = rows.origins.describe(row) + ": " + input.details.error(row, *error);
+      part.first_error = rows.origins->describe(row) + ": " + input.details.error(row, *error);
     }
   }
   OutputOptions output = {
@@ -319,33 +318,29 @@ void predict_partitions(const PredictionPlan& plan, StageRunner& runner, job::Wo
   const PredictionSource& source = request.options;
   const auto signature = model::Signature::of(
       formats::decode_model(runner.load(plan.model.file).bytes, "the model"), "the model");
-  const std::optional<PartitionedTable> split =
-      split_files(source.input.files.training,
-                  source.input,
-                  input_read_options(signature, source.reading, source.keep),
-                  0,
-                  runner);
-  if (!split) {
-    throw invalid_input("the input files must be all CSV or all Parquet");
-  }
+  const std::vector<std::string>& paths = source.input.files.training;
+  require_input(has_ranges(paths, source.input, 0, runner.loader()),
+                "the input files must be all CSV or all Parquet");
+  const PartitionedTable split = split_into_ranges(
+      paths, source.input, input_read_options(signature, source.reading, source.keep), runner);
   std::vector<StageCall> calls;
-  for (const Partition& partition : split->partitions) {
+  for (const Partition& partition : split.partitions) {
     calls.push_back(predict_call(request, partition, plan.model.file));
   }
   job::Summary& summary = step.commit.summary;
-  summary.rows = split->rows;
-  summary.unlabelled = split->rows;  // The accuracy is unknown until all tasks have finished.
-  summary.batch_rows = static_cast<std::uint32_t>(split->rows / calls.size());
-  step.counts_rows = true;
+  summary.rows = split.rows;
+  summary.unlabelled = split.rows;  // The accuracy is unknown until all tasks have finished.
+  summary.batch_rows = static_cast<std::uint32_t>(split.rows / calls.size());
+  step.counted = &job::Summary::rows_done;
   std::vector<BlobRef> parts = runner.run(std::exchange(calls, {}));
-  step.counts_rows = false;
-  impute_runs_of_invalid_values(request, split->partitions, plan.model.file, parts, runner);
+  step.counted = nullptr;
+  impute_runs_of_invalid_values(request, split.partitions, plan.model.file, parts, runner);
 
   PredictedRows all;
-  all.warnings = split->notes;
+  all.warnings = split.notes;
   for (std::size_t n = 0; n < parts.size(); ++n) {
     all.append(decode_binary<PredictedRows>(stage_result(runner.load(parts[n]))),
-               split->partitions[n].ranges.front().path);
+               split.partitions[n].ranges.front().path);
   }
   require_input(all.errors == 0 || all.errors < all.rows, "no row is usable: " + all.first_error);
   summary.rows = summary.rows_done = all.rows;

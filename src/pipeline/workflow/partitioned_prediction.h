@@ -11,7 +11,7 @@ namespace gradmill::pipeline {
 
 /// The content of PredictionPlan::source.
 struct PredictionSource {
-  Manifest input{};  ///< Its training files are predicted. They must satisfy can_split().
+  Manifest input{};  ///< Its training files are predicted. They must satisfy has_ranges().
   table::ReadOptions reading{};      ///< Overrides the format that is stored with the model.
   std::vector<std::string> keep{};   ///< The columns to pass through, besides identifiers.
   std::uint64_t top = 0;             ///< See OutputOptions.

@@ -82,6 +82,7 @@ void write(const CategoricalInput& input, std::optional<std::size_t> index, floa
 struct CellSource {
   const std::string& name;
   const TextPool& texts;
+  const Column* column = nullptr;  ///< If set, it names the rows.
 };
 
 Error encoding_error(const CellSource& column,
@@ -89,10 +90,10 @@ Error encoding_error(const CellSource& column,
                      std::uint32_t row,
                      const std::string& expected) {
   return invalid_input(fmt::format(
-      "column {} has {} in row {}; the model expects {}",
+      "column {} has {} in {}; the model expects {}",
       formats::in_quotes(column.name),
       cell.is_missing() ? "no value" : formats::in_quotes(column.texts.format_cell(cell)),
-      row + 1,
+      column.column != nullptr ? column.column->row_name(row) : fmt::format("row {}", row + 1),
       expected));
 }
 
@@ -333,11 +334,10 @@ std::vector<float> Encoder::encode(const Table& table, std::span<const std::uint
     std::visit(
         [&](const auto& input) {
           for (std::size_t n = 0; n < rows.size(); ++n) {
-            const std::uint32_t origin = table.origins.empty() ? rows[n] : table.origins[rows[n]];
             encode_cell(input,
-                        {from.name, from.texts},
+                        {from.name, from.texts, &from},
                         from.cells[rows[n]],
-                        origin,
+                        rows[n],
                         is_compact_,
                         &features[n * features_ + offsets_[k]]);
           }

@@ -242,10 +242,10 @@ class ColumnProfiler {
           column_.original_text(row).find('%') == std::string::npos) {
         profile_.warnings.push_back(
             about("mixed_units",
-                  fmt::format("has percentages, but also {} in row {}; 12% is read as 0.12, so add "
+                  fmt::format("has percentages, but also {} in {}; 12% is read as 0.12, so add "
                               "the sign or divide by 100",
                               column_.original_text(row),
-                              row + 1)));
+                              column_.row_name(row))));
         return;
       }
     }

@@ -1,6 +1,7 @@
 #include "table/profile/column_roles.h"
 
 #include <algorithm>
+#include <numeric>
 
 #include <fmt/core.h>
 
@@ -122,6 +123,12 @@ std::size_t find_column(const Table& table, const std::string& name, const char*
 }
 
 void find_targets(const Table& table, const SchemaOptions& options, Schema& schema) {
+  if (options.trailing_targets > 0) {
+    schema.targets.resize(std::min<std::size_t>(options.trailing_targets, table.columns.size()));
+    std::iota(
+        schema.targets.begin(), schema.targets.end(), table.columns.size() - schema.targets.size());
+    return;
+  }
   if (options.label.empty()) {
     schema.targets = {default_target(table, options, schema)};
     return;
@@ -160,10 +167,10 @@ void find_weight(const Table& table, const SchemaOptions& options, Schema& schem
         .code = "invalid_option",
         .option = "sample_weight",
         .column = options.weight,
-        .message = fmt::format("column {} has {} in row {}; weights must be non-negative numbers",
+        .message = fmt::format("column {} has {} in {}; weights must be non-negative numbers",
                                formats::in_quotes(options.weight),
                                formats::in_quotes(table.columns[n].format_cell(*wrong)),
-                               wrong.row() + 1)});
+                               table.columns[n].row_name(wrong.row()))});
   }
   schema.weight = n;
   schema.notes.push_back(

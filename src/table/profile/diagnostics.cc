@@ -32,47 +32,40 @@ std::vector<double> class_observations(const Table& table,
                                        const Schema& schema) {
   const Cells& labels = table.columns[schema.targets.front()].cells;
   std::unordered_map<std::uint64_t, double, SecretHash> weights;
-  for (std::size_t row = 0; schema.weight && row < schema.rows; ++row) {
+  for (std::size_t row = 0; schema.weight && row < table.rows(); ++row) {
     weights[std::bit_cast<std::uint64_t>(labels[row])] +=
         table.columns[*schema.weight].cells[row].number();
   }
   std::vector<double> observations;
   observations.reserve(counts.values.size());
-  for (const auto& [cell, rows] : counts.values) {
-    observations.push_back(
-        std::max(static_cast<double>(rows), weights[std::bit_cast<std::uint64_t>(cell)]));
+  for (std::size_t n = 0; n < counts.values.size(); ++n) {
+    observations.push_back(std::max(static_cast<double>(schema.classes.at(n).rows),
+                                    weights[std::bit_cast<std::uint64_t>(counts.values[n].value)]));
   }
   return observations;
 }
 
-void warn_about_classes(const Table& table, const ValueCounts& counts, Schema& schema) {
-  const Column& label = table.columns[schema.targets.front()];
-  const std::uint64_t rows = schema.rows - counts.missing;
-  if (schema.classes.size() <= 1) {
-    schema.warnings.push_back(
-        {.code = "constant_label",
-         .column = label.name,
-         .message = schema.classes.empty()
-                        ? std::string("no row has a label")
-                        : fmt::format("all {} rows have the label {}",
-                                      rows,
-                                      formats::in_quotes(schema.classes.front().value)),
-         .remedy = label_remedy()});
-    return;
+void warn_about_rare_classes(Schema& schema, const std::vector<double>& observations) {
+  std::uint64_t rare = 0;
+  const ValueFrequency* first = nullptr;
+  for (std::size_t n = 0; n < schema.classes.size(); ++n) {
+    if (observations.at(n) < kMinClassRows) {
+      first = first == nullptr ? &schema.classes[n] : first;
+      ++rare;
+    }
   }
-  if (2 * schema.classes.size() > rows) {
+  if (rare > 0) {
     schema.warnings.push_back(
-        {.code = "too_many_classes",
-         .column = label.name,
-         .message = fmt::format(
-             "the label {} has {} distinct values in {} rows, too many for classification",
-             formats::in_quotes(label.name),
-             schema.classes.size(),
-             rows),
-         .remedy = label_remedy()});
-    return;
+        {.code = "rare_classes",
+         .column = schema.columns[schema.targets.front()].name,
+         .message = fmt::format("{}{} fewer than {} rows ({} has {}) and will rarely be predicted; "
+                                "add rows or merge rare classes",
+                                rare,
+                                rare == 1 ? " class has" : " classes have",
+                                kMinClassRows,
+                                formats::in_quotes(first->value),
+                                first->rows)});
   }
-  warn_about_rare_classes(schema, class_observations(table, counts, schema));
 }
 
 /// Returns whether each column value maps to a single label, with enough rows to rule out chance.
@@ -187,30 +180,16 @@ void warn_about_invalid_values(const ValueStats& stats,
                                const ColumnSummary& summary,
                                Schema& schema) {
   if (summary.missing > stats.missing) {
-    schema.warnings.push_back(
-        {.code = "invalid_values",
-         .column = summary.name,
-         .message =
-             fmt::format("column {}{}{}, in {} of its rows; they are treated as missing",
-                         formats::in_quotes(summary.name),
-                         summary.type == ColumnType::kDate ? " has invalid dates, such as "
-                                                           : " has non-numeric values, such as ",
-                         formats::in_quotes(summary.invalid_example),
-                         summary.missing - stats.missing),
-         .remedy = {"as", join_list({summary.name + "=category"}), "to keep them, use {}"}});
+    schema.warnings.push_back(invalid_values_warning(
+        summary, summary.missing - stats.missing, formats::in_quotes(summary.invalid_example)));
   }
 }
 
 void warn_about_numeric_id(const Column& column, const ValueStats& stats, Schema& schema) {
   constexpr std::uint64_t kFewKeys = 20;
-  const std::string what = "column " + formats::in_quotes(column.name);
   if (may_be_row_numbers(stats, schema.rows) ||
       (is_identifier_name(column.name) && stats.numbers > kFewKeys && stats.has_only_integers)) {
-    schema.warnings.push_back(
-        {.code = "identifier_feature",
-         .column = column.name,
-         .message = what + " looks like an identifier but is used as a numeric feature",
-         .remedy = {"ignore", join_list({column.name}), "use {} to exclude it"}});
+    schema.warnings.push_back(identifier_feature_warning(column.name));
   }
 }
 
@@ -233,12 +212,7 @@ void warn_about_target_outlier(const Column& label, const ValueCounts& counts, S
       number(last) > 3 * number(last - 1) &&
       std::abs(others - number(last)) < 1e-4 * number(last)) {
     schema.total = counts.values[last].value;
-    schema.warnings.push_back(
-        {.code = "totals_row",
-         .column = label.name,
-         .message = "the label " + formats::in_quotes(label.name) + " has " +
-                    label.format_cell(schema.total) +
-                    ", the sum of its other values; that row is skipped as a totals row"});
+    schema.warnings.push_back(totals_row_warning(label, schema.total));
   } else if (const Cell outlier = find_outlier(counts, kOutlierRanges); !outlier.is_missing()) {
     schema.warnings.push_back(
         {.code = "target_outlier",
@@ -263,28 +237,73 @@ void warn_about_degenerate_target(const ColumnSummary& label, Schema& schema) {
 
 }  // namespace
 
-void warn_about_rare_classes(Schema& schema, const std::vector<double>& observations) {
-  std::uint64_t rare = 0;
-  const ValueFrequency* first = nullptr;
-  for (std::size_t n = 0; n < schema.classes.size(); ++n) {
-    if (observations.empty() ? schema.classes[n].rows < kMinClassRows
-                             : observations.at(n) < kMinClassRows) {
-      first = first == nullptr ? &schema.classes[n] : first;
-      ++rare;
-    }
+void warn_about_classes(const Table& table, const ValueCounts& label_counts, Schema& schema) {
+  const std::string& name = schema.columns[schema.targets.front()].name;
+  std::uint64_t rows = 0;
+  for (const ValueFrequency& label : schema.classes) {
+    rows += label.rows;
   }
-  if (rare > 0) {
+  if (schema.classes.size() <= 1) {
     schema.warnings.push_back(
-        {.code = "rare_classes",
-         .column = schema.columns[schema.targets.front()].name,
-         .message = fmt::format("{}{} fewer than {} rows ({} has {}) and will rarely be predicted; "
-                                "add rows or merge rare classes",
-                                rare,
-                                rare == 1 ? " class has" : " classes have",
-                                kMinClassRows,
-                                formats::in_quotes(first->value),
-                                first->rows)});
+        {.code = "constant_label",
+         .column = name,
+         .message = schema.classes.empty()
+                        ? std::string("no row has a label")
+                        : fmt::format("all {} rows have the label {}",
+                                      rows,
+                                      formats::in_quotes(schema.classes.front().value)),
+         .remedy = label_remedy()});
+  } else if (2 * schema.classes.size() > rows) {
+    schema.warnings.push_back(
+        {.code = "too_many_classes",
+         .column = name,
+         .message = fmt::format(
+             "the label {} has {} distinct values in {} rows, too many for classification",
+             formats::in_quotes(name),
+             schema.classes.size(),
+             rows),
+         .remedy = label_remedy()});
+  } else {
+    warn_about_rare_classes(schema, class_observations(table, label_counts, schema));
   }
+}
+
+std::string missing_labels_message(const Schema& schema, std::uint64_t rows) {
+  return fmt::format("skipping {} of {} rows with a missing{} label",
+                     rows,
+                     schema.rows,
+                     schema.has_classes() ? "" : " or non-numeric");
+}
+
+Diagnostic invalid_values_warning(const ColumnSummary& column,
+                                  std::uint64_t rows,
+                                  const std::string& example) {
+  return {.code = "invalid_values",
+          .column = column.name,
+          .message =
+              fmt::format("column {} has {} in {} of its rows, such as {}; they are treated as "
+                          "missing",
+                          formats::in_quotes(column.name),
+                          column.type == ColumnType::kDate ? "invalid dates" : "non-numeric values",
+                          rows,
+                          example),
+          .remedy = {"as", join_list({column.name + "=category"}), "to keep them, use {}"}};
+}
+
+Diagnostic identifier_feature_warning(const std::string& column) {
+  return {.code = "identifier_feature",
+          .column = column,
+          .message = "column " + formats::in_quotes(column) +
+                     " looks like an identifier but is used as a numeric feature",
+          .remedy = {"ignore", join_list({column}), "use {} to exclude it"}};
+}
+
+Diagnostic totals_row_warning(const Column& label, Cell total) {
+  return {.code = "totals_row",
+          .column = label.name,
+          .message = "the label " + formats::in_quotes(label.name) + " has " +
+                     label.format_cell(total) +
+                     ", the sum of its other values; that row is skipped as a totals row"};
 }
 
 void check_class_count(const Schema& schema) {
@@ -326,12 +345,7 @@ void add_data_warnings(const Table& table,
     schema.warnings.push_back(
         {.code = "missing_labels",
          .column = label.name,
-         .message = fmt::format("skipping {} of {}{}",
-                                unlabelled,
-                                schema.rows,
-                                has_classes || !schema.target_classes.empty()
-                                    ? " rows with a missing label"
-                                    : " rows with a missing or non-numeric label"),
+         .message = missing_labels_message(schema, unlabelled),
          .remedy = may_hide_class
                        ? Remedy{"na_values", "", "if a marker such as NA is a class, use {}"}
                        : Remedy()});
@@ -421,11 +435,12 @@ void warn_about_feature_outliers(const Table& table,
           {.code = "feature_outlier",
            .column = column.name,
            .message = fmt::format(
-               "column {} has {} in row {}, an extreme outlier; if it is a missing-value code, "
+               "column {} has {} in {}, an extreme outlier; if it is a missing-value code, "
                "leave the cell empty",
                formats::in_quotes(column.name),
                column.format_cell(outlier),
-               std::find(column.cells.begin(), column.cells.end(), outlier).row() + 1)});
+               column.row_name(
+                   std::find(column.cells.begin(), column.cells.end(), outlier).row()))});
       return;
     }
   }

@@ -33,8 +33,21 @@ void warn_about_feature_outliers(const Table& table,
 /// Warns if two classes are spellings of one value, such as yes and Yes, or 1 and 1.0.
 void warn_about_label_spellings(Schema& schema);
 
-/// Warns about classes with very few rows. add_data_warnings() includes this.
-/// Weighted `observations`, one per class, replace the row counts.
-void warn_about_rare_classes(Schema& schema, const std::vector<double>& observations = {});
+/// Warns if `schema.classes` are too few, too many or very rare. add_data_warnings() includes this.
+/// `table`, which `label_counts` describes, provides the weights and may be a sample.
+void warn_about_classes(const Table& table, const ValueCounts& label_counts, Schema& schema);
+
+// The sample of a table can reveal these problems only together with totals over all its rows.
+
+[[nodiscard]] Diagnostic identifier_feature_warning(const std::string& column);
+[[nodiscard]] Diagnostic totals_row_warning(const Column& label, Cell total);
+
+/// Returns the message of the warning that `rows` rows have no usable label.
+[[nodiscard]] std::string missing_labels_message(const Schema& schema, std::uint64_t rows);
+
+/// Returns the warning that a numeric or date column has other values in `rows` rows.
+[[nodiscard]] Diagnostic invalid_values_warning(const ColumnSummary& column,
+                                                std::uint64_t rows,
+                                                const std::string& example);
 
 }  // namespace gradmill::table

@@ -278,8 +278,11 @@ void erase_ignored_values(Table& table,
                           const SchemaOptions& options) {
   for (const std::string& given : options.ignored) {
     const std::size_t position = find_column(training, given, "ignore");
+    const auto is_named_by = [&](const std::string& option) {
+      return !option.empty() && find_column(training, option, "") == position;
+    };
     const std::string name = to_lower_ascii(training.columns[position].name);
-    if (schema.group == position || schema.time == position) {
+    if (is_named_by(options.group) || is_named_by(options.time)) {
       throw Error(
           ErrorCode::kInvalidInput,
           Diagnostic{.code = "conflicting_options",
@@ -289,7 +292,7 @@ void erase_ignored_values(Table& table,
                                 " decides the validation split, so a job with a backbone would "
                                 "upload it; train on a stored table, or without the cluster"});
     }
-    if (schema.columns[position].is_used || schema.weight == position) {
+    if (schema.columns[position].is_used || is_named_by(options.weight)) {
       continue;
     }
     const bool has_exact_name =

@@ -45,7 +45,8 @@ struct SchemaOptions {
   bool uses_text = false;
   /// Whether the features may decide the task for an integer label; see test_label_order().
   bool tests_label_order = true;
-  std::string date_format{};  ///< The strptime(3) format of every column that matches it.
+  std::string date_format{};           ///< The strptime(3) format of every column that matches it.
+  std::uint32_t trailing_targets = 0;  ///< If positive, this many last columns replace `label`.
 };
 
 /// The inferred structure of a table, with the diagnostics to show to the user.

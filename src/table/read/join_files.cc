@@ -123,6 +123,9 @@ void append_rows(Table& table, std::span<FileTable> files) {
     rows += file.table.rows();
     table.file_ends.push_back(rows);
     table.notes.insert(table.notes.end(), file.table.notes.begin(), file.table.notes.end());
+    for (const auto& [code, count] : file.table.skipped_rows) {
+      table.skipped_rows[code] += count;
+    }
   }
   for (std::size_t n = 0; n < table.columns.size(); ++n) {
     Column& column = table.columns[n];

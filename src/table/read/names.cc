@@ -307,6 +307,7 @@ void remove_header(Table& table) {
   std::vector<std::size_t> rows =
       may_be_row ? std::vector<std::size_t>{0} : copies_of_first_row(table);
   if (rows.size() > 1) {
+    table.skipped_rows["lines_skipped"] += rows.size() - 1;
     table.notes.push_back(
         {.code = "lines_skipped",
          .message = fmt::format(
@@ -323,7 +324,7 @@ void remove_header(Table& table) {
   for (BadRow& bad : table.bad_rows) {
     bad.row = static_cast<std::uint32_t>(new_row(bad.row));
   }
-  std::erase_if(table.origins, [&](std::uint32_t row) {
+  std::erase_if(table.tracked_rows, [&](std::uint32_t row) {
     return std::binary_search(rows.begin(), rows.end(), row);
   });
 }

@@ -178,17 +178,17 @@ Table read_untrusted_table(ByteInput input, const ReadOptions& options, RawRows&
   std::vector<FileTable> tables;
   Table& all = tables.emplace_back(read_file_table(std::move(input), "", options, &raw)).table;
   const std::size_t width = all.columns.size();
-  all.origins.resize(all.rows());  // Tracks which rows are removed as headers.
-  std::iota(all.origins.begin(), all.origins.end(), 0U);
+  all.tracked_rows.resize(all.rows());
+  std::iota(all.tracked_rows.begin(), all.tracked_rows.end(), 0U);
   Table table = join_files(std::move(tables), options);
-  if (table.origins.front() > 0) {
+  if (table.tracked_rows.front() > 0) {
     raw.names = raw.fields_of(0);
   }
   raw.names.resize(width);
-  // Rows without an origin are the restored all-missing rows at the start of the table.
-  std::vector<std::size_t> starts(table.rows() - table.origins.size(), raw.text.size());
+  // Untracked rows are the restored all-missing rows at the start of the table.
+  std::vector<std::size_t> starts(table.rows() - table.tracked_rows.size(), raw.text.size());
   raw.text.append(width - 1, raw.dialect.delimiter).push_back('\n');
-  for (const std::uint32_t row : std::exchange(table.origins, {})) {
+  for (const std::uint32_t row : std::exchange(table.tracked_rows, {})) {
     starts.push_back(raw.starts[row]);
   }
   raw.starts = std::move(starts);

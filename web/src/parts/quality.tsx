@@ -1,7 +1,7 @@
 // Model evaluation: metrics, confusion matrix and residuals.
 import { api, unwrap, modelParams, type Api } from "../api/client";
 import { useQuery } from "../api/hooks";
-import { baseMetric, higherIsBetter, metricName, metricValue } from "../metrics";
+import { baseMetric, higherIsBetter, metricName, metricText, metricValue } from "../metrics";
 import { number, percent, sentence } from "../text";
 import { Card, KeyValues, Warning } from "./basics";
 import { ConfusionMatrix, ResidualPlot } from "./plots";
@@ -43,6 +43,18 @@ function FineTuning({ model: { metrics } }: Props) {
       The {metricName(metric)} is <b>{metricValue(metric, frozen)}</b> with the frozen backbone and{" "}
       <b>{metricValue(metric, tuned)}</b> after fine-tuning.
       {gain !== 0 && ` The ${gain > 0 ? "fine-tuned" : "frozen"} model was kept.`}
+    </p>
+  );
+}
+
+/** Shows the scores on the rows whose features occur only once, if many others repeat. */
+function Unrepeated({ model: { metrics } }: Props) {
+  const keys = Object.keys(metrics).filter((name) => name.startsWith("unrepeated_") && name !== "unrepeated_rows");
+  if (keys.length === 0) return null;
+  return (
+    <p>
+      Many rows repeat. On {number(metrics.unrepeated_rows)} rows that do not:{" "}
+      {keys.map((key) => metricText({ [baseMetric(key)]: metrics[key] })).join(", ")}.
     </p>
   );
 }
@@ -98,6 +110,7 @@ export function Quality({ model }: Props) {
           <p class="verdict">
             Accuracy: <b>{percent(accuracy)}</b>
           </p>
+          <Unrepeated model={model} />
           <FineTuning model={model} />
           {!model.leaderboard && !isWeighted && !!model.confusion?.counts.length && model.labels.length > 0 && (
             <Baseline model={model} />

@@ -94,9 +94,6 @@ FitResult MlpLearner::fit(const LearnerData& data,
 std::shared_ptr<const FitInRounds> MlpLearner::in_rounds() const { return mlp_in_rounds(config_); }
 
 LearnerPtr MlpLearner::with_moments(const Standardization& moments) const {
-  if (has_absolute_loss(config_.output.link)) {
-    return nullptr;
-  }
   TrainingConfig config = config_;
   config.standardization = moments;
   return std::make_shared<const MlpLearner>(std::move(config));

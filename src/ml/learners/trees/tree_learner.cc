@@ -137,9 +137,6 @@ FitResult TreeLearner::fit(const LearnerData& data,
 }
 
 LearnerPtr TreeLearner::with_moments(const Standardization& moments) const {
-  if (has_absolute_loss(config_.output.link)) {
-    return nullptr;
-  }
   TreeConfig config = config_;
   config.problem.standardization = moments;
   return std::make_shared<const TreeLearner>(std::move(config));

@@ -23,6 +23,7 @@ class RaggedRows {
   }
 
   [[nodiscard]] bool empty() const { return count_ == 0; }
+  [[nodiscard]] std::uint64_t count() const { return count_; }
 
   /// Describes the rows as an error. `which` names the rows that define the expected width.
   [[nodiscard]] std::string error(std::size_t columns, const char* which) const {

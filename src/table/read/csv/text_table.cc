@@ -111,6 +111,7 @@ class TextReader {
               is_header_ragged ? Remedy() : Remedy{"on_bad_rows", "skip", "or train with {}"}});
     }
     if (options_.on_bad_rows == OnBadRows::kSkip) {
+      file_.table.skipped_rows["bad_rows"] = ragged_.count();
       file_.table.notes.push_back(
           {.code = "bad_rows", .message = file_.name + ": " + ragged_.skipped(width_)});
     }

@@ -1,0 +1,33 @@
+// The join stage: merges the stripes of all partitions into shards, and completes the plan.
+#pragma once
+
+#include <functional>
+#include <span>
+
+#include "pipeline/plan/table_plan.h"
+#include "pipeline/plan/training_job.h"
+
+namespace gradmill::pipeline {
+
+/// The result of the encode stage.
+struct EncodedTable {
+  TablePlan plan;
+  std::vector<Blob> training{};  ///< The outputs of the tasks, which stage_result() accepts.
+  std::vector<Blob> validation{};
+};
+
+/// Returns the embedding of a value of an embedded column. A missing value is the empty string.
+using EmbeddingOf = std::function<std::span<const float>(std::string_view value)>;
+
+/// Builds the shards, and adds to the plan what depends on all rows: class weights, standardization
+/// and exact counts. finish_job() must follow. Throws Error(kInvalidInput) if a fold has no rows,
+/// and Error(kCancelled) after a stop request.
+[[nodiscard]] TrainingJob join_partitions(EncodedTable encoded,
+                                          const TrainingOptions& options,
+                                          const EmbeddingOf& embedding_of = {});
+
+/// Notes the recipe of a job that has its shards, and stores its warnings in its plan. Throws
+/// Error(kInvalidInput) if a coordinator would reject the job.
+void finish_job(TrainingJob& job, const TrainingOptions& options);
+
+}  // namespace gradmill::pipeline

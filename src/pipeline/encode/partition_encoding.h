@@ -1,0 +1,56 @@
+// The encode stage: turns a partition into one stripe for each shard.
+#pragma once
+
+#include "model/formats/shard_blob.h"
+#include "pipeline/plan/table_plan.h"
+
+namespace gradmill::pipeline {
+
+/// The values of a numeric or date column that were treated as missing.
+struct InvalidCells {
+  std::uint64_t rows = 0;
+  std::string first;  ///< A value and its location.
+};
+
+/// Consecutive rows of a stripe that have the same Place::rank.
+struct RankRun {
+  std::uint32_t rank = 0;
+  std::uint32_t rows = 0;
+};
+
+/// A partition's rows of one shard, in ascending order of rank. For each embedded column, a row
+/// ends with an index into EncodedPartition::texts.
+struct Stripe {
+  formats::ShardView rows;
+  std::vector<RankRun> runs;
+};
+
+/// Views a result of encode_partition(), which must outlive it.
+struct EncodedPartition {
+  /// Safe for untrusted bytes. Throws Error(kInvalidInput).
+  explicit EncodedPartition(std::string_view bytes);
+
+  std::uint64_t unlabelled = 0;
+  std::map<std::string, InvalidCells> invalid;  ///< By column.
+  std::vector<std::string_view> texts;          ///< The distinct values of the embedded columns.
+  std::map<std::uint32_t, Stripe> stripes;      ///< By Place::shard. None is empty.
+};
+
+/// The rows that one task encodes: one of `slices` equal ranges of a partition. There are several
+/// if encoding expands the rows so much that they would not fit in memory together.
+struct PartitionSlice {
+  std::uint64_t partition = 0;  ///< Its index in the table.
+  std::uint64_t slice = 0;
+  std::uint64_t slices = 1;
+};
+
+/// Encodes a slice of the `rows` of a partition. The first slice has the counts of all.
+///
+/// Throws Error(kInvalidInput), naming the row, for an unusable class, weight or time, and
+/// Error(kCancelled) soon after a stop request.
+[[nodiscard]] std::string encode_partition(table::Table rows,
+                                           PartitionSlice slice,
+                                           const EncodingRule& rule,
+                                           const std::stop_token& stop);
+
+}  // namespace gradmill::pipeline

@@ -1,0 +1,146 @@
+// Plans the default recipe.
+#include <algorithm>
+
+#include "base/stop.h"
+#include "pipeline/plan/budget.h"
+#include "pipeline/plan/head_recipe.h"
+#include "pipeline/plan/held_out_folds.h"
+#include "pipeline/plan/learners.h"
+#include "pipeline/plan/planning.h"
+#include "pipeline/plan/row_split.h"
+
+namespace gradmill::pipeline {
+namespace {
+
+EnsembleRecipe choose_recipe(const Planning& planning, const DataShape& shape) {
+  const TrainingOptions& options = planning.options;
+  check_data_scopes(shape, options, planning.validation != nullptr);
+  check_learners(shape, options);
+  return ensemble_recipe(shape, planning.is_head() ? with_head_recipe(shape, options) : options);
+}
+
+/// Returns the features of a few rows. Embeddings do not exist yet, but are as dense as ones.
+ml::Shard sample_features(const Planning& planning, const DataShape& shape) {
+  const auto rows =
+      std::span(planning.rows).first(std::min<std::size_t>(256, planning.rows.size()));
+  const ml::Shard encoded = planning.signature.features(planning.sample(), rows);
+  std::vector<float> values(rows.size() * shape.features, 1);
+  for (std::size_t row = 0; row < rows.size(); ++row) {
+    for (std::size_t k = 0; k < encoded.features; ++k) {
+      values[row * shape.features + k] = encoded.value(row, k);
+    }
+  }
+  return {.rows = encoded.rows, .features = shape.features, .values = std::move(values)};
+}
+
+/// Sets the number of search trials in the options.
+void size_search_to_budget(Planning& planning,
+                           const DataShape& shape,
+                           const EnsembleRecipe& recipe) {
+  TrainingOptions& options = planning.options;
+  const std::uint32_t candidates = candidates_within_budget(
+      options.budget - (std::chrono::steady_clock::now() - planning.started),
+      recipe.portfolio,
+      recipe.networks,
+      shape.rows,
+      sample_features(planning, shape),
+      {options.slots, recipe.shards});
+  if (candidates == 0) {
+    planning.note({.code = "budget",
+                   .message = "the budget leaves no time for a search",
+                   .remedy = {.option = "budget", .advice = "omit {} to reproduce this run"}});
+    return;
+  }
+  options.rule.search = candidates;
+  options.given.insert("search");
+  planning.note({.code = "budget",
+                 .message = "the budget allows " + std::to_string(candidates) + " candidates",
+                 .remedy = {"search",
+                            std::to_string(candidates),
+                            options.values.contains("preset")
+                                ? "use {} to reproduce this run"
+                                : "use {} and the preset auto to reproduce this run"}});
+}
+
+/// Gives every row its fold and shard. May add a member; see choose_held_out_folds().
+void list_folds(const Planning& planning,
+                const RowGroups& groups,
+                EnsembleRecipe& recipe,
+                Training& training) {
+  const model::Rows& rows = planning.rows;
+  const std::uint32_t folds = recipe.portfolio.folds();
+  std::vector<std::uint8_t> blocks =
+      assign_blocks(planning.sample(), planning.schema, rows, groups, folds);
+  if (recipe.shards > 1 || recipe.portfolio.members_max > 0) {
+    for (std::size_t n = blocks.size(); n < rows.size(); ++n) {
+      blocks.push_back(static_cast<std::uint8_t>(n % (std::size_t{2} * folds)));
+    }
+  }
+  const std::vector<std::uint8_t> numbers =
+      choose_held_out_folds(planning, blocks, recipe.portfolio);
+  training.shards = assign_shards(rows.size(), groups, recipe.shards);
+  for (model::Rows& shard : training.shards) {
+    if (!blocks.empty()) {
+      std::vector<std::uint8_t>& of_shard = training.blocks.emplace_back();
+      for (const std::uint32_t n : shard) {
+        of_shard.push_back(renumber_fold(blocks[n], numbers));
+      }
+    }
+    for (std::uint32_t& n : shard) {
+      n = rows[n];
+    }
+  }
+  training.placement = {static_cast<std::uint32_t>(training.shards.size()), 0, !blocks.empty()};
+}
+
+/// Like list_folds(), for a table of which only a sample is known.
+RowPlacement hash_folds(const Planning& planning, EnsembleRecipe& recipe) {
+  RowPlacement placement = {.training_shards = static_cast<std::uint32_t>(recipe.shards),
+                            .has_blocks = true,
+                            .hashed = hash_rule(planning, recipe.portfolio.folds(), recipe.shards)};
+  std::vector<std::uint8_t> blocks;
+  const auto position_of = [&](std::uint32_t row) { return planning.training.positions()[row]; };
+  for (const Place place : placement.place_by_hash(planning.sample(), planning.rows, position_of)) {
+    blocks.push_back(place.block);
+  }
+  placement.hashed->fold_numbers = choose_held_out_folds(planning, blocks, recipe.portfolio);
+  return placement;
+}
+
+}  // namespace
+
+Training plan_ensemble(Planning& planning) {
+  const RowGroups groups = find_fold_groups(planning);
+  DataShape shape = fit_encoder(planning, planning.training.extrapolate(planning.rows.size()));
+  shape.folds_max = groups.fold_count(ml::kMembersMax);
+  EnsembleRecipe recipe = choose_recipe(planning, shape);
+  if (planning.counts == CountFolds::kDivided) {
+    const std::uint32_t folds = recipe.portfolio.folds();
+    planning.rows = repeat_rows(planning.rows, std::size_t{2} * folds);
+    shape = fit_encoder(planning, planning.rows.size());
+    shape.folds_max = folds;
+    recipe = choose_recipe(planning, shape);  // More observations call for a longer schedule.
+  }
+  if (planning.options.budget.count() > 0) {
+    size_search_to_budget(planning, shape, recipe);
+    recipe = choose_recipe(planning, shape);
+  }
+  throw_if_stopped(planning.options.stop);
+  Training training = {{}, shape};
+  training.link = default_output(shape, planning.options).link;
+  if (planning.training.has_all_labelled_rows()) {
+    list_folds(planning, groups, recipe, training);
+  } else {
+    training.placement = hash_folds(planning, recipe);
+  }
+  Diagnostics& notes = planning.schema.notes;
+  std::ranges::move(learner_notes(shape, planning.options), std::back_inserter(notes));
+  std::ranges::move(limit_parameters(recipe.portfolio.candidates, recipe.portfolio.members()),
+                    std::back_inserter(notes));
+  EnsemblePlan plan;
+  plan.portfolio = std::move(recipe.portfolio);
+  training.specification.plan = std::move(plan);
+  return training;
+}
+
+}  // namespace gradmill::pipeline
