@@ -59,9 +59,9 @@ std::vector<Address> read_nodes(const ServeRequest& request) {
   if (list.nodes.empty()) {
     throw invalid_input(path + ": lists no nodes; add one host,port per line");
   }
-  if (list.nodes.size() > kMembersMax) {
+  if (list.nodes.size() > kNodesMax) {
     throw invalid_input(path + ": lists " + std::to_string(list.nodes.size()) +
-                        " nodes; the limit is " + std::to_string(kMembersMax));
+                        " nodes; the limit is " + std::to_string(kNodesMax));
   }
   return list.nodes;
 }

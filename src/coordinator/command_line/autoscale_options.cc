@@ -35,7 +35,7 @@ AutoscalerOptions read_scaling_limits(const program::Arguments& arguments) {
     constexpr std::chrono::milliseconds kYear = std::chrono::days(365);
     return std::min(arguments.duration(option), kYear);
   };
-  const std::uint32_t max_nodes = count("--max-nodes", 1, kMembersMax);
+  const std::uint32_t max_nodes = count("--max-nodes", 1, kNodesMax);
   return {.rule = {.min_nodes = count("--min-nodes", 0, max_nodes),
                    .max_nodes = max_nodes,
                    .node_slots = count("--node-slots", 1, 64),

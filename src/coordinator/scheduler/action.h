@@ -90,7 +90,7 @@ struct Save {
   Record record;
 };
 
-/// Start sending heartbeats to a new member.
+/// Start sending heartbeats to a new node.
 struct WatchNode {
   NodeId node = 0;
   Address address;

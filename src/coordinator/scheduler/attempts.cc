@@ -15,7 +15,7 @@ namespace {
 constexpr double kCreditPerSlot = 2;
 
 /// Revokes the worst-ranked job's reservation if the node has more of them than idle slots.
-void revoke_excess_reservation(ClusterState& state, const Member& node) {
+void revoke_excess_reservation(ClusterState& state, const TrackedNode& node) {
   const std::vector<Run*> holders =
       state.ranked_runs([&](const Run& run) { return run.reservations.on(node.id) > 0; });
   std::uint32_t reserved = 0;
@@ -53,7 +53,7 @@ void expire_reservations(ClusterState& state) {
   });
 }
 
-std::uint32_t available_slots(const ClusterState& state, const Run& run, const Member& node) {
+std::uint32_t available_slots(const ClusterState& state, const Run& run, const TrackedNode& node) {
   std::uint32_t slots = node.idle_slots();
   for (auto entry = state.runs.begin(); slots > 0 && entry != state.runs.end(); ++entry) {
     const Run& other = entry->second;
@@ -71,7 +71,7 @@ std::vector<NodeId> usable_nodes(const ClusterState& state, const Run& run) {
   return nodes;
 }
 
-void start_attempt(ClusterState& state, Run& run, ScheduledTask& task, Member& node) {
+void start_attempt(ClusterState& state, Run& run, ScheduledTask& task, TrackedNode& node) {
   JobEntry& job = *run.job;
   const TaskId id = run.task_id(task.key(), run.attempt_base + ++task.starts);
   TaskRequest request{id,

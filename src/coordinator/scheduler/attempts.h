@@ -17,13 +17,13 @@ void expire_reservations(ClusterState& state);
 /// Counts the node's idle slots, less those reserved for jobs that rank ahead of `run`.
 [[nodiscard]] std::uint32_t available_slots(const ClusterState& state,
                                             const Run& run,
-                                            const Member& node);
+                                            const TrackedNode& node);
 
 /// Returns the nodes that the run can use now, whether or not they are full.
 [[nodiscard]] std::vector<NodeId> usable_nodes(const ClusterState& state, const Run& run);
 
 /// Starts an attempt on a node that has an available slot.
-void start_attempt(ClusterState& state, Run& run, ScheduledTask& task, Member& node);
+void start_attempt(ClusterState& state, Run& run, ScheduledTask& task, TrackedNode& node);
 
 /// Removes an attempt from its task and stops charging for it. This does not free its slot.
 void retire_attempt(

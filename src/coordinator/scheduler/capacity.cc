@@ -82,7 +82,7 @@ std::string describe_timeout(Duration timeout) {
   return ms % 1000 == 0 ? fmt::format("{} s", ms / 1000) : fmt::format("{} ms", ms);
 }
 
-std::string describe_obstacle(const Run& run, const Member& node) {
+std::string describe_obstacle(const Run& run, const TrackedNode& node) {
   if (node.state != NodeState::kAlive) {
     return node.state_reason;
   }
@@ -172,13 +172,13 @@ std::string describe_capacity(const ClusterState& state, const Run& run) {
     causes.push_back(notice);
   }
   for (const std::string& name : run.job->options.nodes) {
-    if (std::ranges::none_of(state.nodes.members(), [&](const Member* node) {
+    if (std::ranges::none_of(state.nodes.current(), [&](const TrackedNode* node) {
           return allows_node({name}, node->hello.name, node->address);
         })) {
       causes.push_back("no node is named " + name);
     }
   }
-  for (const Member* const node : state.nodes.members()) {
+  for (const TrackedNode* const node : state.nodes.current()) {
     // The nodes that the autoscaler has released would bury its notice.
     if (!node->foreign && (notice.empty() || node->state != NodeState::kLeft)) {
       causes.push_back(fmt::format("{}{} {}",

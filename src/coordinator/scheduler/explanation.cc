@@ -54,7 +54,7 @@ std::string blocking_notice(const ClusterState& state, const JobEntry& job, Time
       return "waiting for its state change to be saved";
     }
     std::vector<std::string> nodes;
-    for (const Member* const node : state.nodes.members()) {
+    for (const TrackedNode* const node : state.nodes.current()) {
       if (attempts_on(*node, job) > 0) {
         nodes.push_back(node->address.text());
       }
@@ -82,7 +82,7 @@ bool has_mixed_runtimes(const ClusterState& state, const Run& run) {
          });
 }
 
-IdleReason why_ineligible(const ClusterState& state, const Run& run, const Member& node) {
+IdleReason why_ineligible(const ClusterState& state, const Run& run, const TrackedNode& node) {
   if (run.too_small.contains(node.id)) {
     return {"refused", "it has too little memory: " + run.too_small.at(node.id)};
   }
@@ -104,7 +104,7 @@ IdleReason why_ineligible(const ClusterState& state, const Run& run, const Membe
           fmt::format("it is assigned to {} (local scheduling)", list_jobs(owners))};
 }
 
-IdleReason why_full(const ClusterState& state, const Run& run, const Member& node) {
+IdleReason why_full(const ClusterState& state, const Run& run, const TrackedNode& node) {
   std::set<std::string> holders;
   if (node.idle_slots() == 0) {
     for (const auto& [id, attempt] : node.attempts) {
@@ -125,7 +125,7 @@ IdleReason why_full(const ClusterState& state, const Run& run, const Member& nod
 
 IdleReason why_not_placed(const ClusterState& state,
                           const Run& run,
-                          const Member& node,
+                          const TrackedNode& node,
                           TimePoint now) {
   if (!node.breaker_admits(now)) {
     const std::string period =
@@ -160,7 +160,7 @@ IdleReason why_not_placed(const ClusterState& state,
 
 IdleReason why_idle(const ClusterState& state,
                     const JobEntry& job,
-                    const Member& node,
+                    const TrackedNode& node,
                     TimePoint now) {
   if (node.state != NodeState::kAlive) {
     return {std::string(name_of(node.state)), node.state_reason};
@@ -181,7 +181,7 @@ IdleReason why_idle(const ClusterState& state,
 
 NodeExplanation explain_member(const ClusterState& state,
                                const JobEntry& job,
-                               const Member& node,
+                               const TrackedNode& node,
                                const NodeTally& tally,
                                TimePoint now) {
   NodeExplanation result;
@@ -254,7 +254,7 @@ std::vector<NodeExplanation> explain_nodes(const ClusterState& state,
     }
     return nodes;
   }
-  for (const Member* const node : state.nodes.members()) {
+  for (const TrackedNode* const node : state.nodes.current()) {
     const auto tally = tallies.find(node->address.text());
     if (!node->foreign && tally != tallies.end()) {
       nodes.push_back(explain_member(state, job, *node, tally->second, now));

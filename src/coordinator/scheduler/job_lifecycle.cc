@@ -41,7 +41,7 @@ JobEntry& add_job(ClusterState& state, StoredJob stored) {
 /// Returns whether a live node passes the job's filter and has its runtime.
 bool has_live_node(const ClusterState& state, const JobEntry& job) {
   return state.live_slots > 0 &&
-         std::ranges::any_of(state.nodes.members(), [&](const Member* node) {
+         std::ranges::any_of(state.nodes.current(), [&](const TrackedNode* node) {
            return node->state == NodeState::kAlive && !job.lacks_runtime(*node) &&
                   allows_node(job.options.nodes, node->hello.name, node->address);
          });

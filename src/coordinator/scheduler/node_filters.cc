@@ -38,7 +38,7 @@ std::vector<NodeId> filter_nodes(const ClusterState& state,
                                  const Run& run,
                                  std::vector<NodeId> nodes) {
   std::erase_if(nodes, [&](NodeId id) {
-    const Member& node = state.nodes.at(id);
+    const TrackedNode& node = state.nodes.at(id);
     const bool allowed = allows_node(run.job->options.nodes, node.hello.name, node.address) ||
                          planted("node-filter-ignored");
     return !allowed || run.job->lacks_runtime(node) || run.too_small.contains(id);
@@ -69,7 +69,7 @@ void update_eligible_nodes(ClusterState& state) {
   }
   std::vector<NodeId> live;
   state.live_slots = 0;
-  for (const Member* const node : state.nodes.members()) {
+  for (const TrackedNode* const node : state.nodes.current()) {
     if (node->state == NodeState::kAlive) {
       live.push_back(node->id);
       state.live_slots += node->slots();

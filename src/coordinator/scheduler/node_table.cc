@@ -26,16 +26,16 @@ constexpr const char* kUnresponsive = "has been unresponsive for too long";
 
 /// Incarnations are stored so that a user can remove a process that has not responded since the
 /// coordinator restarted.
-bool stores_incarnation(const Member& node) {
+bool stores_incarnation(const TrackedNode& node) {
   return !node.removed && node.source != NodeSource::kListed;
 }
 
 /// Returns whether the node has left by its own or a user's choice, so that silence is no failure.
-bool has_departed(const Member& node) {
+bool has_departed(const TrackedNode& node) {
   return node.state == NodeState::kLeft && (node.removed || !node.duplicate_of);
 }
 
-void mark_removed(Member& node, TimePoint now) {
+void mark_removed(TrackedNode& node, TimePoint now) {
   node.removed = true;
   node.removed_incarnation = node.hello.incarnation;
   node.removed_at = now;
@@ -48,14 +48,14 @@ void mark_removed(Member& node, TimePoint now) {
 
 }  // namespace
 
-bool Member::breaker_admits(TimePoint now) const {
+bool TrackedNode::breaker_admits(TimePoint now) const {
   const auto is_probe = [&](const auto& entry) { return entry.second.started_at >= open_until; };
   return consecutive_faults == 0 || (now >= open_until && std::ranges::none_of(attempts, is_probe));
 }
 
 void NodeTable::restore(const StoredNode& stored, TimePoint now) {
-  Member* const listed = find(stored.address);
-  Member& node = listed != nullptr ? *listed : insert(stored.address, stored.source, now);
+  TrackedNode* const listed = find(stored.address);
+  TrackedNode& node = listed != nullptr ? *listed : insert(stored.address, stored.source, now);
   if (stored.taken_out || stores_incarnation(node)) {
     node.hello.incarnation = stored.incarnation;
   }
@@ -68,13 +68,13 @@ void NodeTable::restore(const StoredNode& stored, TimePoint now) {
 }
 
 void NodeTable::add(const Address& address, NodeSource source, TimePoint now) {
-  Member& node = admit(address, source, now);
+  TrackedNode& node = admit(address, source, now);
   if (source != NodeSource::kAdded) {
     return;
   }
   node.added_at = now;
   if (node.removed) {
-    for (Member* const alias : same_process(node)) {
+    for (TrackedNode* const alias : same_process(node)) {
       if (alias->removed) {
         readmit(*alias, source, now);
       }
@@ -83,7 +83,7 @@ void NodeTable::add(const Address& address, NodeSource source, TimePoint now) {
 }
 
 void NodeTable::announce(const Address& address, const std::string& incarnation, TimePoint now) {
-  Member& node = admit(address, NodeSource::kJoined, now);
+  TrackedNode& node = admit(address, NodeSource::kJoined, now);
   if (node.removed && !node.removed_incarnation.empty() &&
       node.removed_incarnation != incarnation) {
     readmit(node, NodeSource::kJoined, now);
@@ -93,15 +93,15 @@ void NodeTable::announce(const Address& address, const std::string& incarnation,
   }
 }
 
-void NodeTable::remove(const Member& node, TimePoint now) {
-  for (Member* const alias : same_process(node)) {
+void NodeTable::remove(const TrackedNode& node, TimePoint now) {
+  for (TrackedNode* const alias : same_process(node)) {
     if (!alias->removed) {
       take_out(*alias, now);
     }
   }
 }
 
-void NodeTable::heartbeat(Member& node, const Heartbeat& beat, TimePoint now) {
+void NodeTable::heartbeat(TrackedNode& node, const Heartbeat& beat, TimePoint now) {
   const bool restarted = node.hello.incarnation != beat.hello.incarnation;
   const bool is_first = !node.last_contact;
   const bool was_suspected = node.state == NodeState::kSuspect || node.state == NodeState::kFailed;
@@ -137,7 +137,7 @@ void NodeTable::heartbeat(Member& node, const Heartbeat& beat, TimePoint now) {
   }
 }
 
-void NodeTable::heartbeat_missed(Member& node, const std::string& why) {
+void NodeTable::heartbeat_missed(TrackedNode& node, const std::string& why) {
   ++node.heartbeats_missed;
   node.silence_counted = true;
   if (node.state == NodeState::kSuspect || node.state == NodeState::kFailed) {
@@ -145,7 +145,7 @@ void NodeTable::heartbeat_missed(Member& node, const std::string& why) {
   }
 }
 
-void NodeTable::mark_gone(Member& node, const std::string& why, bool foreign) {
+void NodeTable::mark_gone(TrackedNode& node, const std::string& why, bool foreign) {
   const bool was_reachable = node.is_reachable();
   const NodeState before = node.state;
   if (!has_departed(node)) {
@@ -169,7 +169,7 @@ void NodeTable::mark_gone(Member& node, const std::string& why, bool foreign) {
 }
 
 void NodeTable::extend_timeouts(Duration gap, TimePoint now) {
-  for (Member* const node : members_) {
+  for (TrackedNode* const node : current_) {
     if (node->last_contact && node->state != NodeState::kFailed && !node->gone) {
       node->last_contact = std::min(now, *node->last_contact + gap);
     }
@@ -179,8 +179,8 @@ void NodeTable::extend_timeouts(Duration gap, TimePoint now) {
 std::vector<NodeId> NodeTable::detect_failures(TimePoint now) {
   std::vector<NodeId> failed;
   next_detection_ = kNever;
-  for (Member* const member : members_) {
-    Member& node = *member;
+  for (TrackedNode* const known : current_) {
+    TrackedNode& node = *known;
     if (has_departed(node)) {
       if (!node.attempts.empty() && is_silent_for(node, detection_.failed_after, now)) {
         failed.push_back(node.id);
@@ -209,11 +209,11 @@ std::vector<NodeId> NodeTable::detect_failures(TimePoint now) {
       }
     }
   }
-  std::erase_if(members_, [](const Member* node) { return node->forgotten; });
+  std::erase_if(current_, [](const TrackedNode* node) { return node->forgotten; });
   return failed;
 }
 
-void NodeTable::open_breaker(Member& node, const std::string& fault, TimePoint now) {
+void NodeTable::open_breaker(TrackedNode& node, const std::string& fault, TimePoint now) {
   node.last_fault = fault;
   if (now < node.open_until || planted("breaker-never-opens")) {
     return;
@@ -223,7 +223,7 @@ void NodeTable::open_breaker(Member& node, const std::string& fault, TimePoint n
   notify(node);
 }
 
-void NodeTable::close_breaker(Member& node) {
+void NodeTable::close_breaker(TrackedNode& node) {
   if (node.consecutive_faults > 0) {
     node.consecutive_faults = 0;
     node.open_until = {};
@@ -232,23 +232,23 @@ void NodeTable::close_breaker(Member& node) {
   }
 }
 
-Member* NodeTable::find(NodeId id) {
+TrackedNode* NodeTable::find(NodeId id) {
   return id < nodes_.size() && !at(id).forgotten ? &at(id) : nullptr;
 }
 
-Member* NodeTable::find(const Address& address) {
+TrackedNode* NodeTable::find(const Address& address) {
   const auto found = by_address_.find(address);
   return found == by_address_.end() ? nullptr : found->second;
 }
 
 NodeTallies NodeTable::merge_tallies(NodeTallies tallies) const {
-  std::vector<Member*> preferred = members_;
-  std::erase_if(preferred, [](const Member* node) { return node->foreign; });
-  std::ranges::sort(preferred, {}, [](const Member* node) {
+  std::vector<TrackedNode*> preferred = current_;
+  std::erase_if(preferred, [](const TrackedNode* node) { return node->foreign; });
+  std::ranges::sort(preferred, {}, [](const TrackedNode* node) {
     return std::tuple(node->state != NodeState::kAlive, node->duplicate_of.has_value(), node->id);
   });
   std::map<std::string, NodeTally*> by_process;
-  for (const Member* const node : preferred) {
+  for (const TrackedNode* const node : preferred) {
     NodeTally& own = tallies[node->address.text()];
     NodeTally& sum = *by_process.try_emplace(node->hello.incarnation, &own).first->second;
     if (&sum != &own && !node->hello.incarnation.empty()) {
@@ -261,24 +261,24 @@ NodeTallies NodeTable::merge_tallies(NodeTallies tallies) const {
   return tallies;
 }
 
-Member& NodeTable::insert(const Address& address, NodeSource source, TimePoint now) {
-  Member& node = *nodes_.emplace_back(std::make_unique<Member>());
+TrackedNode& NodeTable::insert(const Address& address, NodeSource source, TimePoint now) {
+  TrackedNode& node = *nodes_.emplace_back(std::make_unique<TrackedNode>());
   node.id = static_cast<NodeId>(nodes_.size() - 1);
   node.address = address;
   node.source = source;
   node.member_since = now;
-  members_.push_back(&node);
+  current_.push_back(&node);
   by_address_.emplace(address, &node);
   next_detection_ = now;
   outbox_.send(WatchNode{node.id, address});
   return node;
 }
 
-Member& NodeTable::admit(const Address& address, NodeSource source, TimePoint now) {
-  if (Member* const known = find(address)) {
+TrackedNode& NodeTable::admit(const Address& address, NodeSource source, TimePoint now) {
+  if (TrackedNode* const known = find(address)) {
     return *known;
   }
-  Member& node = insert(address, source, now);
+  TrackedNode& node = insert(address, source, now);
   if (source != NodeSource::kListed) {
     outbox_.save(NodeAdded{address, source});
     log(node, "node_joined", "joined the cluster");
@@ -286,7 +286,7 @@ Member& NodeTable::admit(const Address& address, NodeSource source, TimePoint no
   return node;
 }
 
-void NodeTable::readmit(Member& node, NodeSource source, TimePoint now) {
+void NodeTable::readmit(TrackedNode& node, NodeSource source, TimePoint now) {
   node.removed = false;
   node.duplicate_of.reset();
   if (node.source != NodeSource::kListed) {
@@ -303,13 +303,13 @@ void NodeTable::readmit(Member& node, NodeSource source, TimePoint now) {
   notify(node);
 }
 
-void NodeTable::take_out(Member& node, TimePoint now) {
+void NodeTable::take_out(TrackedNode& node, TimePoint now) {
   mark_removed(node, now);
   outbox_.save(NodeTakenOut{node.address, node.removed_incarnation});
   report_state(node);
 }
 
-void NodeTable::forget(Member& node) {
+void NodeTable::forget(TrackedNode& node) {
   node.forgotten = true;
   node.state = NodeState::kLeft;
   by_address_.erase(node.address);
@@ -318,10 +318,10 @@ void NodeTable::forget(Member& node) {
   outbox_.save(NodeRemoved{node.address});
 }
 
-std::vector<Member*> NodeTable::same_process(const Member& node) const {
+std::vector<TrackedNode*> NodeTable::same_process(const TrackedNode& node) const {
   const std::string& incarnation = node.hello.incarnation;
-  std::vector<Member*> aliases;
-  for (Member* const other : members_) {
+  std::vector<TrackedNode*> aliases;
+  for (TrackedNode* const other : current_) {
     if (other == &node || (!incarnation.empty() && other->hello.incarnation == incarnation)) {
       aliases.push_back(other);
     }
@@ -330,24 +330,24 @@ std::vector<Member*> NodeTable::same_process(const Member& node) const {
 }
 
 // A removal applies to every address of the process, except those that a user has added since.
-void NodeTable::propagate_removal(const Member& node) {
-  const std::vector<Member*> aliases = same_process(node);
+void NodeTable::propagate_removal(const TrackedNode& node) {
+  const std::vector<TrackedNode*> aliases = same_process(node);
   std::optional<TimePoint> removed_at;
-  for (const Member* const alias : aliases) {
+  for (const TrackedNode* const alias : aliases) {
     if (alias->removed && alias->removed_incarnation == node.hello.incarnation) {
       removed_at = std::max(removed_at.value_or(TimePoint::min()), alias->removed_at);
     }
   }
-  for (Member* const alias : aliases) {
+  for (TrackedNode* const alias : aliases) {
     if (removed_at && !alias->removed && alias->added_at.value_or(TimePoint::min()) < *removed_at) {
       take_out(*alias, *removed_at);
     }
   }
 }
 
-void NodeTable::classify(Member& node, bool leaving) const {
-  const std::vector<Member*> aliases = same_process(node);
-  const auto primary = std::ranges::find_if(aliases, [&](const Member* alias) {
+void NodeTable::classify(TrackedNode& node, bool leaving) const {
+  const std::vector<TrackedNode*> aliases = same_process(node);
+  const auto primary = std::ranges::find_if(aliases, [&](const TrackedNode* alias) {
     return alias != &node && alias->state == NodeState::kAlive;
   });
   node.duplicate_of.reset();
@@ -370,7 +370,7 @@ void NodeTable::classify(Member& node, bool leaving) const {
   }
 }
 
-bool NodeTable::is_silent_for(const Member& node, Duration timeout, TimePoint now) {
+bool NodeTable::is_silent_for(const TrackedNode& node, Duration timeout, TimePoint now) {
   const TimePoint due = deadline_after(node.last_contact.value_or(node.member_since), timeout);
   if (due > now) {
     next_detection_ = std::min(next_detection_, due);
@@ -378,12 +378,12 @@ bool NodeTable::is_silent_for(const Member& node, Duration timeout, TimePoint no
   return due <= now;
 }
 
-void NodeTable::notify(const Member& node) {
+void NodeTable::notify(const TrackedNode& node) {
   changed_ = true;
   outbox_.send(NodeChanged{node.id});
 }
 
-void NodeTable::log(const Member& node, const std::string& event, const std::string& message) {
+void NodeTable::log(const TrackedNode& node, const std::string& event, const std::string& message) {
   outbox_.log("",
               {.warning = event != "node_alive" && event != "node_joined",
                .event = event,
@@ -391,7 +391,7 @@ void NodeTable::log(const Member& node, const std::string& event, const std::str
                .message = message});
 }
 
-void NodeTable::report_state(const Member& node) {
+void NodeTable::report_state(const TrackedNode& node) {
   const bool is_duplicate = node.state == NodeState::kLeft && !has_departed(node);
   log(node,
       fmt::format("node_{}", is_duplicate ? "named_twice" : name_of(node.state)),

@@ -21,7 +21,7 @@ namespace {
 struct AttemptContext {
   Run& run;
   ScheduledTask& task;
-  Member& node;
+  TrackedNode& node;
   LiveAttempt attempt;  ///< A copy, which stays valid after the attempt is retired.
 
   void count(std::uint64_t NodeTally::*counter) const {
@@ -32,7 +32,7 @@ struct AttemptContext {
 
 /// Returns nullopt if the attempt has been cancelled. The attempt must have occupied a slot.
 std::optional<AttemptContext> find_live_attempt(ClusterState& state,
-                                                Member& node,
+                                                TrackedNode& node,
                                                 const TaskId& id) {
   Run* const run = state.run_of(*state.jobs.find(id.job));
   ScheduledTask* const task = run == nullptr ? nullptr : run->tasks.find(id.key());
@@ -281,7 +281,7 @@ bool accept_next_divergence(ClusterState& state, Run& run) {
 std::vector<NodeId> confirming_nodes(ClusterState& state, const Run& run) {
   constexpr Duration kAbsenceMax = std::chrono::minutes(2);
   std::vector<NodeId> nodes = run.eligible;
-  for (const Member* const node : state.nodes.members()) {
+  for (const TrackedNode* const node : state.nodes.current()) {
     const bool is_absent =
         node->state != NodeState::kAlive && !node->removed && !node->duplicate_of;
     if (is_absent && !run.job->lacks_runtime(*node) &&
@@ -323,7 +323,7 @@ bool accept_next_partial_result(ClusterState& state, Run& run) {
 }  // namespace
 
 void record_progress(ClusterState& state,
-                     Member& node,
+                     TrackedNode& node,
                      const TaskId& id,
                      ml::FitProgress progress) {
   const auto slot = node.attempts.find(id);
@@ -348,7 +348,10 @@ void record_progress(ClusterState& state,
   }
 }
 
-void record_outcome(ClusterState& state, Member& node, const TaskId& id, AttemptOutcome outcome) {
+void record_outcome(ClusterState& state,
+                    TrackedNode& node,
+                    const TaskId& id,
+                    AttemptOutcome outcome) {
   const auto slot = node.attempts.extract(id);  // Keeps the key alive, in case `id` refers to it.
   if (slot.empty()) {
     return;
@@ -359,7 +362,7 @@ void record_outcome(ClusterState& state, Member& node, const TaskId& id, Attempt
   }
 }
 
-void abandon_attempts(ClusterState& state, Member& node, const std::string& reason) {
+void abandon_attempts(ClusterState& state, TrackedNode& node, const std::string& reason) {
   if (node.attempts.empty()) {
     return;
   }
@@ -375,7 +378,7 @@ void abandon_attempts(ClusterState& state, Member& node, const std::string& reas
   state.outbox.send(AbortCalls{node.id});
 }
 
-void resolve_crash_suspects(ClusterState& state, const Member& node, bool crashed) {
+void resolve_crash_suspects(ClusterState& state, const TrackedNode& node, bool crashed) {
   state.for_each_run([&](Run& run) {
     const auto suspects = run.crash_suspects.extract(node.id);
     if (suspects.empty() || !crashed) {

@@ -24,7 +24,7 @@ Duration straggler_threshold(const Run& run) {
 
 bool has_available_slot(const ClusterState& state, const Run& run) {
   return std::ranges::any_of(run.eligible, [&](NodeId id) {
-    const Member& node = state.nodes.at(id);
+    const TrackedNode& node = state.nodes.at(id);
     return available_slots(state, run, node) > 0 && !run.skips(node, state.now);
   });
 }
@@ -50,7 +50,7 @@ std::vector<NodeView> candidates(const ClusterState& state,
   views.reserve(nodes.size());
   double fastest = std::numeric_limits<double>::infinity();
   for (const NodeId id : nodes) {
-    const Member& node = state.nodes.at(id);
+    const TrackedNode& node = state.nodes.at(id);
     const std::uint32_t available = available_slots(state, run, node);
     if (available > 0 || (may_wait && run.tasks.has_non_resumable_attempt(id))) {
       const double speed = run.node_speeds[id].seconds_per_row();
@@ -75,7 +75,7 @@ void review_queues(ClusterState& state, Run& run) {
   const auto& queues = run.tasks.queues();
   for (auto next = queues.begin(); next != queues.end();) {
     const auto& [id, queue] = *next++;
-    const Member& node = state.nodes.at(id);
+    const TrackedNode& node = state.nodes.at(id);
     const bool is_full = available_slots(state, run, node) == 0;
     if (!run.can_use(node, state.now) || (is_full && !run.tasks.has_non_resumable_attempt(id))) {
       run.tasks.dissolve_queue(id);
@@ -90,7 +90,7 @@ void review_queues(ClusterState& state, Run& run) {
 
 bool start_queued_task(ClusterState& state, Run& run) {
   for (const auto& [id, queue] : run.tasks.queues()) {
-    if (Member& node = state.nodes.at(id); available_slots(state, run, node) > 0) {
+    if (TrackedNode& node = state.nodes.at(id); available_slots(state, run, node) > 0) {
       start_attempt(state, run, *queue.tasks.begin()->second, node);
       return true;
     }
@@ -109,7 +109,7 @@ std::optional<NodeId> pick_node(ClusterState& state,
   return can_stay ? task.yielded_on : state.policy->pick(views, run.tasks.waiting().size());
 }
 
-void start_and_log_move(ClusterState& state, Run& run, ScheduledTask& task, Member& node) {
+void start_and_log_move(ClusterState& state, Run& run, ScheduledTask& task, TrackedNode& node) {
   const NodeId origin = task.moved_from.value_or(node.id);
   start_attempt(state, run, task, node);
   if (origin != node.id) {
@@ -142,7 +142,7 @@ bool start_waiting_task(ClusterState& state, Run& run) {
       run.postponed_until = run.postponed_until.value_or(state.now + kPostponementMax);
       return false;
     }
-    if (Member& node = state.nodes.at(*picked); available_slots(state, run, node) > 0) {
+    if (TrackedNode& node = state.nodes.at(*picked); available_slots(state, run, node) > 0) {
       start_and_log_move(state, run, run.locality.best_task(waiting, task, node.id), node);
       run.postponed_until.reset();
       return true;
@@ -188,8 +188,8 @@ void start_copy(ClusterState& state, Run& run, ScheduledTask& task) {
   if (!picked) {
     return;
   }
-  const Member& slow = state.nodes.at(task.attempts.front().node);
-  Member& node = state.nodes.at(*picked);
+  const TrackedNode& slow = state.nodes.at(task.attempts.front().node);
+  TrackedNode& node = state.nodes.at(*picked);
   start_attempt(state, run, task, node);
   ++node.speculative_attempts;
   log_attempt(

@@ -125,7 +125,7 @@ struct JobLogged {
   JobEvent event;
 };
 
-/// A node that is not in the node list became a member, or restarted.
+/// A node that is not in the node list joined the cluster, or restarted.
 struct NodeAdded {
   Address address;
   NodeSource source = NodeSource::kJoined;
@@ -227,7 +227,7 @@ struct SavedWork {
   std::vector<RoundReport> rounds{};  ///< Without tasks.
 };
 
-/// A member as loaded from the store.
+/// A node as loaded from the store.
 struct StoredNode {
   Address address;
   NodeSource source = NodeSource::kJoined;

@@ -27,7 +27,7 @@
 namespace gradmill::coordinator {
 
 using sched::JobEntry;
-using sched::Member;
+using sched::TrackedNode;
 
 struct Scheduler::State : sched::ClusterState {
   using ClusterState::ClusterState;
@@ -67,7 +67,7 @@ struct Scheduler::State : sched::ClusterState {
   template <class Event>
   Actions handle_node(NodeId id, TimePoint time, const Event& event) {
     return handle(time, [&] {
-      if (Member* const node = nodes.find(id)) {
+      if (TrackedNode* const node = nodes.find(id)) {
         event(*node);
       }
     });
@@ -97,7 +97,7 @@ struct Scheduler::State : sched::ClusterState {
     }
     wake_at(nodes.next_detection());
     if (!runs.empty()) {
-      for (const Member* const node : nodes.members()) {
+      for (const TrackedNode* const node : nodes.current()) {
         if (node->consecutive_faults > 0) {
           wake_at(node->open_until);
         }
@@ -105,7 +105,7 @@ struct Scheduler::State : sched::ClusterState {
     }
   }
 
-  void lose_process(Member& node, const std::string& why, bool foreign) {
+  void lose_process(TrackedNode& node, const std::string& why, bool foreign) {
     nodes.mark_gone(node, why, foreign);
     abandon_attempts(*this, node, "node_failed");
     resolve_crash_suspects(*this, node, node.state != NodeState::kLeft);
@@ -207,44 +207,45 @@ Actions Scheduler::announce_node(const Address& address,
 }
 
 Actions Scheduler::remove_node(NodeId node, TimePoint now) {
-  return state_->handle_node(node, now, [&](Member& member) { state_->nodes.remove(member, now); });
+  return state_->handle_node(
+      node, now, [&](TrackedNode& tracked) { state_->nodes.remove(tracked, now); });
 }
 
 Actions Scheduler::heartbeat(NodeId node, const Heartbeat& beat, TimePoint now) {
-  return state_->handle_node(node, now, [&](Member& member) {
-    const bool restarted = member.hello.incarnation != beat.hello.incarnation;
+  return state_->handle_node(node, now, [&](TrackedNode& tracked) {
+    const bool restarted = tracked.hello.incarnation != beat.hello.incarnation;
     if (restarted) {
-      abandon_attempts(*state_, member, "node_restarted");
+      abandon_attempts(*state_, tracked, "node_restarted");
       state_->for_each_run([&](sched::Run& run) { run.too_small.erase(node); });
     }
-    resolve_crash_suspects(*state_, member, restarted && member.state != NodeState::kLeft);
-    state_->nodes.heartbeat(member, beat, now);
+    resolve_crash_suspects(*state_, tracked, restarted && tracked.state != NodeState::kLeft);
+    state_->nodes.heartbeat(tracked, beat, now);
   });
 }
 
 Actions Scheduler::heartbeat_missed(NodeId node, const std::string& why, TimePoint now) {
   return state_->handle_node(
-      node, now, [&](Member& member) { sched::NodeTable::heartbeat_missed(member, why); });
+      node, now, [&](TrackedNode& tracked) { sched::NodeTable::heartbeat_missed(tracked, why); });
 }
 
 Actions Scheduler::node_gone(NodeId node, const std::string& why, TimePoint now) {
   return state_->handle_node(
-      node, now, [&](Member& member) { state_->lose_process(member, why, false); });
+      node, now, [&](TrackedNode& tracked) { state_->lose_process(tracked, why, false); });
 }
 
 Actions Scheduler::found_no_node(NodeId node, const std::string& what, TimePoint now) {
   return state_->handle_node(
-      node, now, [&](Member& member) { state_->lose_process(member, what, true); });
+      node, now, [&](TrackedNode& tracked) { state_->lose_process(tracked, what, true); });
 }
 
 Actions Scheduler::node_served(NodeId node,
                                const std::optional<std::string>& fault,
                                TimePoint now) {
-  return state_->handle_node(node, now, [&](Member& member) {
+  return state_->handle_node(node, now, [&](TrackedNode& tracked) {
     if (fault) {
-      state_->nodes.open_breaker(member, *fault, now);
+      state_->nodes.open_breaker(tracked, *fault, now);
     } else {
-      state_->nodes.close_breaker(member);
+      state_->nodes.close_breaker(tracked);
     }
   });
 }
@@ -253,8 +254,8 @@ Actions Scheduler::attempt_running(NodeId node,
                                    const TaskId& task,
                                    ml::FitProgress progress,
                                    TimePoint now) {
-  return state_->handle_node(node, now, [&](Member& member) {
-    record_progress(*state_, member, task, std::move(progress));
+  return state_->handle_node(node, now, [&](TrackedNode& tracked) {
+    record_progress(*state_, tracked, task, std::move(progress));
   });
 }
 
@@ -262,8 +263,8 @@ Actions Scheduler::attempt_ended(NodeId node,
                                  const TaskId& task,
                                  AttemptOutcome outcome,
                                  TimePoint now) {
-  return state_->handle_node(node, now, [&](Member& member) {
-    record_outcome(*state_, member, task, std::move(outcome));
+  return state_->handle_node(node, now, [&](TrackedNode& tracked) {
+    record_outcome(*state_, tracked, task, std::move(outcome));
   });
 }
 
@@ -386,7 +387,7 @@ const Node* Scheduler::find_node(const Address& address) const {
 }
 
 std::vector<const Node*> Scheduler::nodes() const {
-  return {state_->nodes.members().begin(), state_->nodes.members().end()};
+  return {state_->nodes.current().begin(), state_->nodes.current().end()};
 }
 
 ClusterLoad Scheduler::load() const {
@@ -396,7 +397,7 @@ ClusterLoad Scheduler::load() const {
     total.demanded_slots += std::max<std::size_t>(1, run.tasks.size());
   }
   total.live_nodes = static_cast<std::uint32_t>(
-      std::ranges::count(state_->nodes.members(), NodeState::kAlive, &Node::state));
+      std::ranges::count(state_->nodes.current(), NodeState::kAlive, &Node::state));
   return total;
 }
 
@@ -411,8 +412,8 @@ std::int64_t Scheduler::wall_ms(TimePoint at) const { return state_->wall_ms(at)
 void Scheduler::check_invariants() const {
   GRADMILL_CHECK(saved_ticket() <= last_ticket());
   std::map<std::string_view, std::size_t> occupied;
-  for (const Member* const member : state_->nodes.members()) {
-    for (const auto& [id, attempt] : member->attempts) {
+  for (const TrackedNode* const known : state_->nodes.current()) {
+    for (const auto& [id, attempt] : known->attempts) {
       ++occupied[id.job];
     }
   }

@@ -65,7 +65,7 @@ class Scheduler {
 
   // Node events.
 
-  /// Adds a member unless it exists. NodeSource::kAdded also readmits a removed node.
+  /// Adds a node unless it exists. NodeSource::kAdded also readmits a removed node.
   [[nodiscard]] Actions add_node(const Address& address, NodeSource source, TimePoint now);
   /// Adds a node that asks to join. A removed node is readmitted only with a new incarnation.
   [[nodiscard]] Actions announce_node(const Address& address,
@@ -121,7 +121,7 @@ class Scheduler {
   /// Counts the running, queued and paused jobs.
   [[nodiscard]] std::size_t unfinished_jobs() const;
   [[nodiscard]] JobActivity activity(const Job& job, TimePoint now) const;
-  /// Returns the job's tallies, with zeros for unused members and with duplicates merged.
+  /// Returns the job's tallies, with zeros for unused nodes and with duplicates merged.
   [[nodiscard]] NodeTallies tallies(const Job& job) const;
   [[nodiscard]] std::vector<NodeExplanation> explain(const Job& job, TimePoint now) const;
   /// Returns whether the job and all its attempts have ended.
@@ -135,11 +135,11 @@ class Scheduler {
       TimePoint now,
       std::optional<std::chrono::milliseconds> discard_unfetched = {}) const;
 
-  /// Returns a current or forgotten member.
+  /// Returns a current or forgotten node.
   [[nodiscard]] const Node& node(NodeId id) const;
-  /// Returns the current member at this address, or null.
+  /// Returns the current node at this address, or null.
   [[nodiscard]] const Node* find_node(const Address& address) const;
-  /// Returns the current members, in order of id.
+  /// Returns the current nodes, in order of id.
   [[nodiscard]] std::vector<const Node*> nodes() const;
   [[nodiscard]] ClusterLoad load() const;
   [[nodiscard]] const Provisioning& provisioning() const;

@@ -79,10 +79,10 @@ struct Run {
     return eligible.empty() && tasks.wants_slots() && tasks.attempts() == 0;
   }
   /// Returns whether the node is eligible and neither backoff nor its breaker excludes it.
-  [[nodiscard]] bool can_use(const Member& node, TimePoint now) const {
+  [[nodiscard]] bool can_use(const TrackedNode& node, TimePoint now) const {
     return is_eligible(node.id) && !skips(node, now);
   }
-  [[nodiscard]] bool skips(const Member& node, TimePoint now) const {
+  [[nodiscard]] bool skips(const TrackedNode& node, TimePoint now) const {
     return !node.breaker_admits(now) || backoff.find(node.id) != nullptr;
   }
   [[nodiscard]] TaskId task_id(TaskKey key, std::uint64_t attempt) const {

@@ -17,7 +17,7 @@
 namespace gradmill::coordinator {
 
 /// The maximum number of nodes in a cluster.
-inline constexpr std::size_t kMembersMax = 4096;
+inline constexpr std::size_t kNodesMax = 4096;
 
 /// Numbers the jobs in order of submission. Not reused while the coordinator runs.
 using JobNumber = std::uint64_t;
@@ -90,7 +90,7 @@ struct Attempt {
   bool running = false;  ///< Whether the node has confirmed it.
 };
 
-/// A member of the cluster.
+/// A node of the cluster.
 struct Node {
   NodeId id = 0;
   Address address;
@@ -103,8 +103,8 @@ struct Node {
 
   bool removed = false;    ///< By a user; see NodeTakenOut.
   bool foreign = false;    ///< Something other than a node responds at its address.
-  bool forgotten = false;  ///< No longer a member.
-  /// The member that is the same process under another address. A duplicate has the state kLeft.
+  bool forgotten = false;  ///< No longer in the cluster.
+  /// The node that is the same process under another address. A duplicate has the state kLeft.
   std::optional<NodeId> duplicate_of;
 
   std::uint32_t consecutive_faults = 0;  ///< 0 while its circuit breaker is closed.

@@ -206,9 +206,9 @@ void Membership::set_provisioning(const Provisioning& provisioning) {
 }
 
 void Membership::check_member_limit(const Address& address) const {
-  if (scheduler_->find_node(address) == nullptr && scheduler_->nodes().size() >= kMembersMax) {
+  if (scheduler_->find_node(address) == nullptr && scheduler_->nodes().size() >= kNodesMax) {
     throw Error(ErrorCode::kUnavailable,
-                fmt::format("the cluster has reached its limit of {} nodes", kMembersMax));
+                fmt::format("the cluster has reached its limit of {} nodes", kNodesMax));
   }
 }
 

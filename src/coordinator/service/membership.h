@@ -53,7 +53,7 @@ class Membership {
   void set_provisioning(const Provisioning& provisioning);
 
  private:
-  /// Throws Error(kUnavailable) if adding the node would exceed kMembersMax.
+  /// Throws Error(kUnavailable) if adding the node would exceed kNodesMax.
   void check_member_limit(const Address& address) const;
   /// Throws Error(kInvalidInput) unless a node responds. Call it without the lock.
   void check_responds(const Address& address);

@@ -9,7 +9,7 @@
 
 namespace gradmill::coordinator {
 
-void NodePool::Member::disconnect() {
+void NodePool::PooledNode::disconnect() {
   for (const auto& [link, call] : calls) {
     link->interrupt();
   }
@@ -17,14 +17,14 @@ void NodePool::Member::disconnect() {
   idle_links.clear();
 }
 
-bool NodePool::Member::can_serve(const Digest& model,
-                                 const NodeFilter& filter,
-                                 bool needs_runtime) const {
+bool NodePool::PooledNode::can_serve(const Digest& model,
+                                     const NodeFilter& filter,
+                                     bool needs_runtime) const {
   return !rejected.contains(model) && !(needs_runtime && hello.runtime.empty()) &&
          allows_node(filter, hello.name, address);
 }
 
-std::uint64_t NodePool::Member::rows_in_flight() const {
+std::uint64_t NodePool::PooledNode::rows_in_flight() const {
   std::uint64_t rows = 0;
   for (const auto& [link, call] : calls) {
     rows += call.rows;
@@ -33,30 +33,30 @@ std::uint64_t NodePool::Member::rows_in_flight() const {
 }
 
 void NodePool::update(const Node& node) {
-  Member& member = members_[node.id];
-  const bool has_restarted = member.hello.incarnation != node.hello.incarnation;
+  PooledNode& pooled = nodes_[node.id];
+  const bool has_restarted = pooled.hello.incarnation != node.hello.incarnation;
   if (has_restarted || node.forgotten || node.state == NodeState::kFailed) {
-    member.disconnect();
+    pooled.disconnect();
   }
   if (node.forgotten) {
-    members_.erase(node.id);
+    nodes_.erase(node.id);
     return;
   }
   if (has_restarted) {
-    member = {};
+    pooled = {};
   }
   if (node.state != NodeState::kAlive) {
-    member.idle_links.clear();  // Each dead connection would cost a request its deadline.
+    pooled.idle_links.clear();  // Each dead connection would cost a request its deadline.
   }
-  member.address = node.address;
-  member.hello = node.hello;
-  member.state = node.removed ? NodeState::kLeft : node.state;
-  member.open_until = node.consecutive_faults > 0 ? std::optional(node.open_until) : std::nullopt;
+  pooled.address = node.address;
+  pooled.hello = node.hello;
+  pooled.state = node.removed ? NodeState::kLeft : node.state;
+  pooled.open_until = node.consecutive_faults > 0 ? std::optional(node.open_until) : std::nullopt;
 }
 
 void NodePool::disconnect_all() {
-  for (auto& [id, member] : members_) {
-    member.disconnect();
+  for (auto& [id, pooled] : nodes_) {
+    pooled.disconnect();
   }
 }
 
@@ -65,19 +65,19 @@ void NodePool::check_filter(const NodeFilter& filter) const {
     const auto matches = [&](const auto& entry) {
       return allows_node({name}, entry.second.hello.name, entry.second.address);
     };
-    if (name.empty() || std::ranges::none_of(members_, matches)) {
+    if (name.empty() || std::ranges::none_of(nodes_, matches)) {
       throw Error(ErrorCode::kNotFound,
                   fmt::format("no node named {}; see gradmill node list", quoted_value(name, 100)));
     }
   }
 }
 
-bool NodePool::is_full(const Member& member, const Digest& model) const {
+bool NodePool::is_full(const PooledNode& pooled, const Digest& model) const {
   // Only one call at a time probes a faulty node, or uploads a given model.
   const auto uses_model = [&](const auto& call) { return call.second.model == model; };
-  return member.state != NodeState::kAlive ||
-         member.calls.size() >= (member.open_until ? 1 : calls_per_node_) ||
-         (!member.models.contains(model) && std::ranges::any_of(member.calls, uses_model));
+  return pooled.state != NodeState::kAlive ||
+         pooled.calls.size() >= (pooled.open_until ? 1 : calls_per_node_) ||
+         (!pooled.models.contains(model) && std::ranges::any_of(pooled.calls, uses_model));
 }
 
 std::optional<NodeId> NodePool::choose(const Digest& model,
@@ -87,19 +87,19 @@ std::optional<NodeId> NodePool::choose(const Digest& model,
                                        bool needs_runtime) const {
   std::optional<NodeId> best;
   std::tuple<bool, bool, bool, bool, bool, std::uint64_t, TimePoint> lowest;
-  for (const auto& [id, member] : members_) {
+  for (const auto& [id, pooled] : nodes_) {
     // A suspect node may only be slow, so a call in flight is worth waiting for.
-    const bool is_alive = member.state == NodeState::kAlive;
-    if ((!is_alive && member.calls.empty()) || !member.can_serve(model, filter, needs_runtime)) {
+    const bool is_alive = pooled.state == NodeState::kAlive;
+    if ((!is_alive && pooled.calls.empty()) || !pooled.can_serve(model, filter, needs_runtime)) {
       continue;
     }
     const std::tuple cost(!is_alive,
                           std::ranges::find(avoided, id) != avoided.end(),
-                          member.open_until > now,
-                          is_full(member, model),
-                          !member.models.contains(model),
-                          member.rows_in_flight(),
-                          member.served_at.value_or(TimePoint::min()));
+                          pooled.open_until > now,
+                          is_full(pooled, model),
+                          !pooled.models.contains(model),
+                          pooled.rows_in_flight(),
+                          pooled.served_at.value_or(TimePoint::min()));
     if (!best || cost < lowest) {
       best = id;
       lowest = cost;
@@ -108,13 +108,13 @@ std::optional<NodeId> NodePool::choose(const Digest& model,
   if (!best) {
     throw no_node_error(model, filter, needs_runtime);
   }
-  return is_full(members_.at(*best), model) ? std::nullopt : best;
+  return is_full(nodes_.at(*best), model) ? std::nullopt : best;
 }
 
 bool NodePool::has_untried(const Digest& model,
                            const NodeFilter& filter,
                            std::span<const NodeId> tried) const {
-  return std::ranges::any_of(members_, [&](const auto& entry) {
+  return std::ranges::any_of(nodes_, [&](const auto& entry) {
     return entry.second.state == NodeState::kAlive && entry.second.can_serve(model, filter, true) &&
            std::ranges::count(tried, entry.first) == 0;
   });
@@ -125,14 +125,14 @@ Error NodePool::no_node_error(const Digest& model,
                               bool needs_runtime) const {
   std::string reason;
   bool may_recover = false;
-  for (const auto& [id, member] : members_) {
-    if (member.state == NodeState::kLeft ||
-        !allows_node(filter, member.hello.name, member.address)) {
+  for (const auto& [id, pooled] : nodes_) {
+    if (pooled.state == NodeState::kLeft ||
+        !allows_node(filter, pooled.hello.name, pooled.address)) {
       continue;
     }
-    if (const auto found = member.rejected.find(model); found != member.rejected.end()) {
+    if (const auto found = pooled.rejected.find(model); found != pooled.rejected.end()) {
       reason = found->second;
-    } else if (needs_runtime && member.state == NodeState::kAlive && member.hello.runtime.empty()) {
+    } else if (needs_runtime && pooled.state == NodeState::kAlive && pooled.hello.runtime.empty()) {
       reason = fmt::format("it is a pretrained model; run {} on a node and restart the node",
                            kInstallPretrained);
     } else {
@@ -149,19 +149,19 @@ Error NodePool::no_node_error(const Digest& model,
 }
 
 NodePool::Lease NodePool::acquire(NodeId node, const Digest& model, std::uint64_t rows) {
-  Member& member = members_.at(node);
-  if (member.idle_links.empty()) {
-    member.idle_links.push_back(make_link_(member.address));
+  PooledNode& pooled = nodes_.at(node);
+  if (pooled.idle_links.empty()) {
+    pooled.idle_links.push_back(make_link_(pooled.address));
   }
-  Lease lease = {node, std::move(member.idle_links.back()), model, member.open_until.has_value()};
-  member.idle_links.pop_back();
-  member.calls[lease.link] = {model, rows};
+  Lease lease = {node, std::move(pooled.idle_links.back()), model, pooled.open_until.has_value()};
+  pooled.idle_links.pop_back();
+  pooled.calls[lease.link] = {model, rows};
   return lease;
 }
 
 bool NodePool::is_active(const Lease& lease) const {
-  const auto member = members_.find(lease.node);
-  return member != members_.end() && member->second.calls.contains(lease.link);
+  const auto pooled = nodes_.find(lease.node);
+  return pooled != nodes_.end() && pooled->second.calls.contains(lease.link);
 }
 
 void NodePool::release(const Lease& lease,
@@ -172,24 +172,24 @@ void NodePool::release(const Lease& lease,
   if (!is_active(lease)) {
     return;
   }
-  Member& member = members_.at(lease.node);
-  member.calls.erase(lease.link);
-  if (member.models.size() + member.rejected.size() > kRememberedModelsMax) {
-    member.models.clear();
-    member.rejected.clear();
+  PooledNode& pooled = nodes_.at(lease.node);
+  pooled.calls.erase(lease.link);
+  if (pooled.models.size() + pooled.rejected.size() > kRememberedModelsMax) {
+    pooled.models.clear();
+    pooled.rejected.clear();
   }
   switch (result) {
     case CallResult::kSucceeded:
-      member.models.insert(lease.model);
-      member.idle_links.push_back(lease.link);
-      member.served_at = now;
+      pooled.models.insert(lease.model);
+      pooled.idle_links.push_back(lease.link);
+      pooled.served_at = now;
       break;
     case CallResult::kNodeFault:
-      member.models.erase(lease.model);
-      member.idle_links.clear();
+      pooled.models.erase(lease.model);
+      pooled.idle_links.clear();
       break;
     case CallResult::kModelRejected:
-      member.rejected[lease.model] = message;
+      pooled.rejected[lease.model] = message;
       break;
     case CallResult::kAborted:
       break;
@@ -198,9 +198,9 @@ void NodePool::release(const Lease& lease,
 
 std::map<std::string, TimePoint> NodePool::last_served() const {
   std::map<std::string, TimePoint> times;
-  for (const auto& [id, member] : members_) {
-    if (member.served_at) {
-      times[member.address.text()] = *member.served_at;
+  for (const auto& [id, pooled] : nodes_) {
+    if (pooled.served_at) {
+      times[pooled.address.text()] = *pooled.served_at;
     }
   }
   return times;

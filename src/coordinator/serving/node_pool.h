@@ -40,12 +40,12 @@ class NodePool {
   NodePool(NodeLinkFactory make_link, std::uint32_t calls_per_node)
       : make_link_(std::move(make_link)), calls_per_node_(calls_per_node) {}
 
-  /// Applies a change of a member. Interrupts the calls to a process that is gone.
+  /// Applies a change of a node. Interrupts the calls to a process that is gone.
   void update(const Node& node);
   /// Interrupts all calls.
   void disconnect_all();
 
-  /// Throws Error(kNotFound) if an entry of the filter matches no member.
+  /// Throws Error(kNotFound) if an entry of the filter matches no node.
   void check_filter(const NodeFilter& filter) const;
 
   /// Picks the least loaded node, preferring nodes that have the model. Nodes in `avoided` or with
@@ -62,7 +62,7 @@ class NodePool {
   [[nodiscard]] bool has_untried(const Digest& model,
                                  const NodeFilter& filter,
                                  std::span<const NodeId> tried) const;
-  [[nodiscard]] bool is_idle(NodeId node) const { return members_.at(node).calls.empty(); }
+  [[nodiscard]] bool is_idle(NodeId node) const { return nodes_.at(node).calls.empty(); }
 
   /// Reserves a connection to the node that choose() has just returned, for about `rows` rows.
   [[nodiscard]] Lease acquire(NodeId node, const Digest& model, std::uint64_t rows);
@@ -80,7 +80,7 @@ class NodePool {
     std::uint64_t rows = 0;
   };
 
-  struct Member {
+  struct PooledNode {
     void disconnect();
     [[nodiscard]] bool can_serve(const Digest& model,
                                  const NodeFilter& filter,
@@ -98,14 +98,14 @@ class NodePool {
     std::optional<TimePoint> served_at;
   };
 
-  [[nodiscard]] bool is_full(const Member& member, const Digest& model) const;
+  [[nodiscard]] bool is_full(const PooledNode& pooled, const Digest& model) const;
   [[nodiscard]] Error no_node_error(const Digest& model,
                                     const NodeFilter& filter,
                                     bool needs_runtime) const;
 
   NodeLinkFactory make_link_;
   std::uint32_t calls_per_node_;
-  std::map<NodeId, Member> members_;
+  std::map<NodeId, PooledNode> nodes_;
 };
 
 }  // namespace gradmill::coordinator
