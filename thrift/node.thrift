@@ -7,8 +7,8 @@ namespace cpp gradmill.wire
 /** Identifies one task attempt. The job, round and shard alone determine the task's content. */
 struct TaskId {
   1: string job_id,  // The job's ID at the coordinator.
-  2: i32 round,      // Round number, starting at 1.
-  3: i32 shard,      // Zero-based index into the job's shard list.
+  2: i32 round,      // The step of the job, such as a round, starting at 1.
+  3: i32 shard,      // The zero-based index of the task in its step, such as a shard or a fit.
   4: i64 attempt     // Attempt ID, starting at 1. It changes each time the task is sent to a node.
 }
 

@@ -134,7 +134,7 @@ RunResult TaskRunner::run(TaskKey key,
                 "the weights do not match the topology");
   const auto& samples = *static_cast<const ml::Samples*>(shard->rows.get());
   return to_run_result(trainer_.train(
-      *input.rule, samples, weights, {key.round, input.rounds, key.shard}, control.stop));
+      *input.rule, samples, weights, {key.step, input.rounds, key.index}, control.stop));
 }
 
 }  // namespace gradmill::job

@@ -19,10 +19,11 @@
 
 namespace gradmill {
 
-/// Identifies a task within its job. A fit is {1, fit index}; a batch is {1, sequence number}.
+/// Identifies a task within its job. In explicit rounds it is {round, shard}. A whole fit is {1,
+/// fit}, a batch {1, sequence number}, and a workflow numbers its steps and their tasks.
 struct TaskKey {
-  std::uint32_t round = 0;  ///< One-based; 0 for a task that precedes all others.
-  std::uint32_t shard = 0;  ///< Zero-based.
+  std::uint32_t step = 0;   ///< One-based; 0 for a task that precedes all others.
+  std::uint32_t index = 0;  ///< Zero-based.
 
   friend auto operator<=>(const TaskKey&, const TaskKey&) = default;
 };
@@ -30,11 +31,11 @@ struct TaskKey {
 /// Identifies one attempt at a task.
 struct TaskId {
   std::string job;
-  std::uint32_t round = 0;
-  std::uint32_t shard = 0;
+  std::uint32_t step = 0;  ///< See TaskKey.
+  std::uint32_t index = 0;
   std::uint64_t attempt = 0;  ///< Positive; not reused for this task after a pause or a restart.
 
-  [[nodiscard]] TaskKey key() const { return {round, shard}; }
+  [[nodiscard]] TaskKey key() const { return {step, index}; }
   friend auto operator<=>(const TaskId&, const TaskId&) = default;
 };
 

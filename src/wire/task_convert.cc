@@ -87,8 +87,8 @@ ml::FitProgress progress_from(const TaskResponse& response) {
 TaskId to_wire(const gradmill::TaskId& task) {
   TaskId to;
   to.job_id = task.job;
-  to.round = static_cast<std::int32_t>(task.round);
-  to.shard = static_cast<std::int32_t>(task.shard);
+  to.round = static_cast<std::int32_t>(task.step);
+  to.shard = static_cast<std::int32_t>(task.index);
   to.attempt = static_cast<std::int64_t>(task.attempt);
   return to;
 }
@@ -98,8 +98,8 @@ gradmill::TaskId task_from(const TaskId& task) {
     throw invalid_input("the job's id is missing or too long");
   }
   return {.job = task.job_id,
-          .round = unsigned_from<std::uint32_t>(task.round, "the round"),
-          .shard = unsigned_from<std::uint32_t>(task.shard, "the shard"),
+          .step = unsigned_from<std::uint32_t>(task.round, "the round"),
+          .index = unsigned_from<std::uint32_t>(task.shard, "the shard"),
           .attempt = unsigned_from<std::uint64_t>(task.attempt, "the task attempt")};
 }
 
@@ -208,7 +208,7 @@ TaskRequest request_from(const RunTaskRequest& request, const Blob& uploaded) {
     input.rule = std::make_shared<const ml::TrainingConfig>(rule_from(request.rule));
   }
   input.rounds = unsigned_from<std::uint32_t>(request.rounds, "the number of rounds");
-  if (to.id.round < 1 || to.id.round > input.rounds) {
+  if (to.id.step < 1 || to.id.step > input.rounds) {
     throw invalid_input("the task's round is out of range");
   }
   input.shard = blob_from(request.shard, "the shard");

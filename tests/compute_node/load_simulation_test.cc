@@ -10,7 +10,7 @@ namespace {
 constexpr std::uint64_t kDraws = 20'000;
 
 TaskId attempt(std::uint64_t number) {
-  return {.job = "j", .round = 1, .shard = 2, .attempt = number};
+  return {.job = "j", .step = 1, .index = 2, .attempt = number};
 }
 
 TEST(LoadSimulation, RepeatsBySeedAndDiffersWithEachPartOfTheKey) {

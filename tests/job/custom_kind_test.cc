@@ -36,8 +36,8 @@ class LearningRateSweep final : public Kind {
     if (std::holds_alternative<Started>(event)) {
       add_tasks(effects);
     } else if (const auto* task = std::get_if<TaskFinished>(&event)) {
-      losses_[task->key.shard] = task->result.loss;
-      effects.commits.emplace_back().entries[task->key.shard] =
+      losses_[task->key.index] = task->result.loss;
+      effects.commits.emplace_back().entries[task->key.index] =
           Entry{std::to_string(task->result.loss)};
     } else {
       return;
@@ -52,7 +52,7 @@ class LearningRateSweep final : public Kind {
     return {1, static_cast<std::uint32_t>(losses_.size())};
   }
   [[nodiscard]] std::string task_name(TaskKey key) const override {
-    return "rate " + std::to_string(key.shard + 1);
+    return "rate " + std::to_string(key.index + 1);
   }
 
  private:

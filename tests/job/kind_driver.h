@@ -46,7 +46,7 @@ class KindDriver : public testing::Test {
     send(TaskFinished{
         key,
         result,
-        {.shard = key.shard, .node = "a:1", .epochs = epochs, .curve = {{1, 0.1, 0.2}}}});
+        {.shard = key.index, .node = "a:1", .epochs = epochs, .curve = {{1, 0.1, 0.2}}}});
   }
 
   void diverge(TaskKey key) {

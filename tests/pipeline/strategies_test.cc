@@ -75,7 +75,7 @@ class ShuffledEnsemble : public job::KindDriver {
       ASSERT_TRUE(!tasks.empty() && count < 2000);
       const job::Task task =
           std::next(tasks.begin(), static_cast<int>(random() % tasks.size()))->second;
-      ++tasks_by_round[task.key.round];
+      ++tasks_by_round[task.key.step];
       ++tasks_by_stage[task.input.stage];
       now += std::chrono::seconds(1);
       const TaskResult result = result_of(task);

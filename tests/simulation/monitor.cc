@@ -28,7 +28,7 @@ void check_fit_resumes(const job::DurableState& durable, const TaskRequest& requ
 }  // namespace
 
 std::string describe(const TaskId& task) {
-  return fmt::format("{} task {}.{} attempt {:x}", task.job, task.round, task.shard, task.attempt);
+  return fmt::format("{} task {}.{} attempt {:x}", task.job, task.step, task.index, task.attempt);
 }
 
 void Monitor::started(const coordinator::Scheduler& scheduler,

@@ -89,7 +89,7 @@ void Oracle::check(const coordinator::StateChanged& change) const {
   } else if (change.end.reason == "diverged") {
     const bool is_next = expected_.round < fits_.size()
                              ? job_.fits.diverges == fits_[expected_.round]
-                             : job_.diverges && job_.diverges->round == expected_.round + 1;
+                             : job_.diverges && job_.diverges->step == expected_.round + 1;
     require(is_next && !is_complete(), "reproducible_divergence", job_.id);
   }
 }

@@ -37,7 +37,7 @@ class SimulatedPreparer final : public job::Preparer {
                                            const BlobLoader& load) {
     job::WorkflowStep step = {{state.summary}};
     for (std::uint32_t round = 1; round <= 2 && step.tasks.empty(); ++round) {
-      for (TaskKey key = {round, 0}; key.shard < workload.preparation->partitions; ++key.shard) {
+      for (TaskKey key = {round, 0}; key.index < workload.preparation->partitions; ++key.index) {
         const std::string request = std::to_string(job::output_key(key));
         if (const auto done = state.outputs.find(job::output_key(key));
             done != state.outputs.end()) {
@@ -63,13 +63,13 @@ class SimulatedPreparer final : public job::Preparer {
     if (!state.outputs.contains(job::output_key({1, 0}))) {
       step.commit.outputs[job::output_key({1, 0})] = chunk;
     }
-    for (TaskKey key = {2, 0}; key.shard < items.size(); ++key.shard) {
+    for (TaskKey key = {2, 0}; key.index < items.size(); ++key.index) {
       if (const auto done = state.outputs.find(job::output_key(key)); done != state.outputs.end()) {
-        require(*load(done->second).bytes == embedding_output(items.substr(key.shard, 1)),
+        require(*load(done->second).bytes == embedding_output(items.substr(key.index, 1)),
                 "identical_embeddings",
                 workload.id);
       } else {
-        const FileContent item = {FileExtent{chunk.ref, key.shard, 1}};
+        const FileContent item = {FileExtent{chunk.ref, key.index, 1}};
         step.tasks.emplace_back(job::embedding_task(plan, {item})).key = key;
       }
     }

@@ -98,7 +98,7 @@ Workload prediction_job(std::string id,
 }
 
 std::string training_output(const Workload& job, TaskKey key, std::string_view weights) {
-  const std::uint64_t seed = mixed(mixed(checksum(job.id) + key.round) + key.shard);
+  const std::uint64_t seed = mixed(mixed(checksum(job.id) + key.step) + key.index);
   if (const RoundsPlan* const plan = job.specification.rounds()) {
     return random_floats(seed ^ plan->rule.seed ^ checksum(weights), weights.size());
   }

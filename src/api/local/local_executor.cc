@@ -131,7 +131,7 @@ class LocalExecutor {
     const TaskKey key = queued.task.key;
     if (state == TaskState::kDone) {
       job::TaskReport report = {
-          .shard = key.shard,
+          .shard = key.index,
           .node = "local",
           .compute = queued.compute_seconds,
           .wait = to_seconds(Clock::now() - queued.created_at) - queued.compute_seconds,

@@ -197,7 +197,7 @@ class LocalTraining {
     // A partly trained member would hurt an ensemble, but is better than no model at all.
     if (task.state == TaskState::kCancelled && task.result.output.bytes != nullptr &&
         input.learner != nullptr &&
-        key.shard == ml::trial_count(definition_.specification->ensemble()->portfolio)) {
+        key.index == ml::trial_count(definition_.specification->ensemble()->portfolio)) {
       task.state = TaskState::kDone;
     }
     return task;

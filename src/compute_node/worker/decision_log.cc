@@ -20,7 +20,7 @@ void DecisionLog::record(const TaskId& task, std::string_view decision, std::str
   }
   ++lines_in_window_;
   LogEvent line = {.event = std::string("task_").append(decision),
-                   .fields = {{"job", task.job}, {"round", task.round}, {"shard", task.shard + 1}},
+                   .fields = {{"job", task.job}, {"round", task.step}, {"shard", task.index + 1}},
                    .message = std::string(reason)};
   if (omitted_ > 0) {
     line.fields.emplace_back("omitted_lines", std::exchange(omitted_, 0));

@@ -24,8 +24,8 @@ bool LoadSimulation::draw(const Digest& job_digest, const TaskId& task, const ch
                                       seed_,
                                       address_,
                                       job_digest.hex(),
-                                      task.round,
-                                      task.shard,
+                                      task.step,
+                                      task.index,
                                       task.attempt,
                                       stream);
   return keyed_draw(key) < probability_;

@@ -126,8 +126,8 @@ void cancel_attempts(ClusterState& state, Run& run, ScheduledTask& task) {
 
 void log_attempt(
     ClusterState& state, const Run& run, TaskKey key, const LiveAttempt& attempt, JobEvent event) {
-  event.round = key.round;
-  event.shard = key.shard;
+  event.round = key.step;
+  event.shard = key.index;
   event.attempt = attempt.id - run.attempt_base;
   event.node = state.nodes.at(attempt.node).address.text();
   state.outbox.log(run.job->id, std::move(event));

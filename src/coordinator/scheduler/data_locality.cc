@@ -29,7 +29,7 @@ ScheduledTask& DataLocality::best_task(const TaskSet::Index& waiting,
   for (int n = 0; n < kLookahead && next != waiting.end(); ++n, ++next) {
     ScheduledTask& task = *next->second;
     const std::optional<Digest> data = large_input(task.definition->input);
-    if (!data || task.key().round != first.key().round || !task.budget.is_untouched()) {
+    if (!data || task.key().step != first.key().step || !task.budget.is_untouched()) {
       break;
     }
     if (const auto found = holders_.find(*data); found == holders_.end()) {

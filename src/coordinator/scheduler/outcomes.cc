@@ -99,7 +99,7 @@ void on_done(ClusterState& state, const AttemptContext& context, TaskResult resu
     report.curve = result.progress.curve;
     report.log = result.progress.log;
   }
-  ++run.uncommitted_results[key.round][report.node];
+  ++run.uncommitted_results[key.step][report.node];
   run.tasks.erase(task);
   deliver(state, run, job::TaskFinished{key, std::move(result), std::move(report)});
 }

@@ -86,7 +86,7 @@ struct Run {
     return !node.breaker_admits(now) || backoff.find(node.id) != nullptr;
   }
   [[nodiscard]] TaskId task_id(TaskKey key, std::uint64_t attempt) const {
-    return {job->id, key.round, key.shard, attempt};
+    return {job->id, key.step, key.index, attempt};
   }
 };
 

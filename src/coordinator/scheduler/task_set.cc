@@ -16,7 +16,7 @@ void TaskSet::add(job::Task definition, TimePoint now) {
   ScheduledTask& task = tasks_[definition.key];
   GRADMILL_CHECK(task.definition == nullptr);
   task.checkpoint = std::exchange(definition.input.checkpoint, std::nullopt);
-  task.report.shard = definition.key.shard;
+  task.report.shard = definition.key.index;
   task.definition = std::make_shared<const job::Task>(std::move(definition));
   task.created_at = task.ready_at = now;
   waiting_.emplace(task.key(), &task);

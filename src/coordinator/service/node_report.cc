@@ -11,8 +11,8 @@ wire::NodeTask report_attempt(const Scheduler& scheduler,
                               TimePoint now) {
   wire::NodeTask report;
   report.job_id = task.job;
-  report.round = static_cast<std::int32_t>(task.round);
-  report.shard = static_cast<std::int32_t>(task.shard) + 1;
+  report.round = static_cast<std::int32_t>(task.step);
+  report.shard = static_cast<std::int32_t>(task.index) + 1;
   const Job* const job = scheduler.find(task.job);
   report.kind = job != nullptr ? job->durable.summary.kind : "training";
   report.started = attempt.running;

@@ -83,10 +83,10 @@ class EnsembleKind final : public Kind, private FitObserver {
       ++acknowledged_;
     } else if (task != nullptr && is_selection(task->key)) {
       start_fits(selection_of(task->result), effects);
-    } else if (task != nullptr && task->key.round == kValidationRound) {
+    } else if (task != nullptr && task->key.step == kValidationRound) {
       evaluation_ = make_blob(std::string(*task->result.output.bytes));
       accept(validation_of(task->result, *definition_.specification), now, effects);
-    } else if (failure != nullptr && failure->key.round == kValidationRound) {
+    } else if (failure != nullptr && failure->key.step == kValidationRound) {
       accept({.error = NAN}, now, effects);
     } else {
       fits_->handle(std::move(event), now, effects);
@@ -101,7 +101,7 @@ class EnsembleKind final : public Kind, private FitObserver {
   }
 
   [[nodiscard]] std::string task_name(TaskKey key) const override {
-    return key.round == kValidationRound ? validation_task_name(key) : fits_->task_name(key);
+    return key.step == kValidationRound ? validation_task_name(key) : fits_->task_name(key);
   }
 
  private:

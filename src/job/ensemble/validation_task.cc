@@ -112,11 +112,11 @@ Task selection_task(const JobSpecification& specification, std::vector<Blob> res
       }};
 }
 
-bool is_selection(TaskKey key) { return key.round == kValidationRound && key.shard % 2 == 0; }
+bool is_selection(TaskKey key) { return key.step == kValidationRound && key.index % 2 == 0; }
 
 std::string validation_task_name(TaskKey key) {
   return fmt::format(
-      "the {} after fit {}", is_selection(key) ? "selection" : "validation", key.shard / 2 + 1);
+      "the {} after fit {}", is_selection(key) ? "selection" : "validation", key.index / 2 + 1);
 }
 
 std::string run_validation(const StageInput& input) {

@@ -87,7 +87,7 @@ class WholeFits final : public RunningFits {
   }
 
   [[nodiscard]] std::string task_name(TaskKey key) const override {
-    return fmt::format("fit {}", key.shard + 1);
+    return fmt::format("fit {}", key.index + 1);
   }
 
  private:

@@ -52,7 +52,7 @@ class RoundsKind final : public Kind {
 
   void handle(Event event, TimePoint now, Effects& effects) override {
     std::visit(Overload{[&](Started&) { pipeline_.end_if_decided(effects); },
-                        [&](TaskFinished& task) { results_[task.key.shard] = std::move(task); },
+                        [&](TaskFinished& task) { results_[task.key.index] = std::move(task); },
                         [&](TaskDiverged& task) { diverged(task.key, effects); },
                         [&](Committed&) { pipeline_.acknowledge(); },
                         [](auto&) {}},
@@ -71,7 +71,7 @@ class RoundsKind final : public Kind {
   }
 
   [[nodiscard]] std::string task_name(TaskKey key) const override {
-    return fmt::format("shard {} of round {}", key.shard + 1, key.round);
+    return fmt::format("shard {} of round {}", key.index + 1, key.step);
   }
 
  private:
@@ -108,12 +108,12 @@ class RoundsKind final : public Kind {
 
   void diverged(TaskKey key, Effects& effects) {
     for (std::uint32_t shard = 0; shard < shards_; ++shard) {
-      if (shard != key.shard && !results_.contains(shard)) {
+      if (shard != key.index && !results_.contains(shard)) {
         effects.cancelled.push_back({round_, shard});
       }
     }
     pipeline_.diverge(
-        fmt::format("the loss of shard {} is no longer finite in round {}", key.shard + 1, round_),
+        fmt::format("the loss of shard {} is no longer finite in round {}", key.index + 1, round_),
         effects);
   }
 

@@ -55,8 +55,8 @@ Task training_task(const Definition& definition, TaskKey key, const Blob& weight
                     .rule = rule,
                     .rounds = plan.rounds,
                     .weights = weights,
-                    .shard = definition.specification->shards[key.shard]},
-          .rows = definition.shard_rows[key.shard],
+                    .shard = definition.specification->shards[key.index]},
+          .rows = definition.shard_rows[key.index],
           .output_bytes_max = bytes,
           .verify = [rule, bytes](const TaskResult& result) {
             return training_result_defect(*rule, bytes, result);
@@ -70,7 +70,7 @@ Task fit_task(const Definition& definition, TaskKey key, const ml::FitSpec& spec
       .key = key,
       .input = {.operation = Operation::kFit,
                 .learner = learner,
-                .rounds = key.round,
+                .rounds = key.step,
                 .weights = make_blob(ml::encode_fit_request(seeded_fit_request(plan, spec))),
                 .shard = definition.specification->shards.front()},
       .rows = definition.shard_rows.front(),

@@ -13,7 +13,7 @@ namespace gradmill::job {
 
 /// Returns the key of the output that holds the result of a WorkflowStep's task.
 [[nodiscard]] constexpr std::uint64_t output_key(TaskKey task) {
-  return std::uint64_t{task.round} << 32U | task.shard;
+  return std::uint64_t{task.step} << 32U | task.index;
 }
 
 /// Durable results of a step's tasks, by their index in the step.

@@ -71,8 +71,8 @@ class WorkflowKind final : public Kind {
   }
 
   [[nodiscard]] std::string task_name(TaskKey key) const override {
-    return stage_.empty() ? fmt::format("batch {} of the embeddings", key.shard + 1)
-                          : fmt::format("task {} of the stage '{}'", key.shard + 1, stage_);
+    return stage_.empty() ? fmt::format("batch {} of the embeddings", key.index + 1)
+                          : fmt::format("task {} of the stage '{}'", key.index + 1, stage_);
   }
 
  private:
@@ -188,7 +188,7 @@ class WorkflowKind final : public Kind {
           summary_.*step_->counted += open_.at(key);
         }
         const auto on_durable = [this, key, pin, ref = output.ref](Effects& last) {
-          outputs_[output_key(key)] = unreported_[key.shard] = ref;
+          outputs_[output_key(key)] = unreported_[key.index] = ref;
           open_.erase(key);
           proceed(last);
         };

@@ -32,7 +32,7 @@ void flip_bit(std::string& bytes, double position) {
 
 bool corrupt(TaskResponse& response, const Corruption& corruption) {
   if (corruption.kind == CorruptionKind::kStale) {
-    --response.task.round;
+    --response.task.step;
     return true;
   }
   const bool is_inline = response.result.output.bytes != nullptr &&

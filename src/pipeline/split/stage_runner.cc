@@ -132,24 +132,24 @@ Blob JobStageRunner::load(const BlobRef& ref) {
 }
 
 std::string JobStageRunner::once(const std::function<std::string()>& compute) {
-  const TaskKey key = last_ = {last_.round + 1, 0};
+  const TaskKey key = last_ = {last_.step + 1, 0};
   const auto found = outputs_.find(job::output_key(key));
   return std::string(*load(found != outputs_.end() ? found->second : add(key, compute())).bytes);
 }
 
 BlobRef JobStageRunner::keep(std::string bytes) {
-  ++last_.shard;
+  ++last_.index;
   return add(last_, std::move(bytes));
 }
 
 std::vector<BlobRef> JobStageRunner::await(
     std::size_t count, const std::function<job::Task(std::uint32_t)>& make_task) {
   std::vector<BlobRef> results;
-  for (TaskKey key = {++last_.round, 0}; key.shard < count; ++key.shard) {
+  for (TaskKey key = {++last_.step, 0}; key.index < count; ++key.index) {
     if (const auto found = outputs_.find(job::output_key(key)); found != outputs_.end()) {
       results.push_back(found->second);
     } else {
-      step_.tasks.emplace_back(make_task(key.shard)).key = key;
+      step_.tasks.emplace_back(make_task(key.index)).key = key;
     }
   }
   if (!step_.tasks.empty()) {
@@ -167,11 +167,11 @@ std::vector<BlobRef> JobStageRunner::run(std::vector<StageCall> calls) {
                      .items = calls[n].items};
   });
   const bool were_checked =
-      outputs_.lower_bound(job::output_key({last_.round + 1, 0})) != outputs_.end();
+      outputs_.lower_bound(job::output_key({last_.step + 1, 0})) != outputs_.end();
   for (std::uint32_t n = 0; n < calls.size() && !were_checked; ++n) {
     std::optional<Diagnostic> error = stage_error(load(results[n]));
     if (error && error->code == "missing_extra") {
-      results[n] = add({last_.round, n}, run_stage_here(calls[n].input, *this, stop_));
+      results[n] = add({last_.step, n}, run_stage_here(calls[n].input, *this, stop_));
       error = stage_error(load(results[n]));
     }
     if (error) {

@@ -116,9 +116,9 @@ TEST_F(NodeConnection, ANodeTooSmallForAModelLeavesItToItsNeighbour) {
 }
 
 TEST_F(NodeConnection, TheNextAttemptReleasesThePreviousResult) {
-  const TaskId first{.job = "job", .round = 1, .shard = 0, .attempt = 1};
-  const TaskId second{.job = "job", .round = 1, .shard = 1, .attempt = 1};
-  const TaskId third{.job = "job", .round = 1, .shard = 2, .attempt = 1};
+  const TaskId first{.job = "job", .step = 1, .index = 0, .attempt = 1};
+  const TaskId second{.job = "job", .step = 1, .index = 1, .attempt = 1};
+  const TaskId third{.job = "job", .step = 1, .index = 2, .attempt = 1};
   const std::unique_ptr<NodeLink> original = link();
   const std::unique_ptr<NodeLink> other = link();
   ASSERT_EQ(run(*original, model(1), first, row_).status, AttemptStatus::kDone);

@@ -45,13 +45,13 @@ class TestKind final : public job::Kind {
     } else if (const auto* const finished = std::get_if<job::TaskFinished>(&event)) {
       report_.tasks.push_back(finished->report);
       if (plan_.operation == Operation::kFit) {
-        effects.fits[finished->key.shard] = {{1}};
+        effects.fits[finished->key.index] = {{1}};
       }
       if (report_.tasks.size() == plan_.tasks) {
         effects.timer = now + plan_.gap;
       }
     } else if (const auto* const running = std::get_if<job::TaskProgressed>(&event)) {
-      effects.fits[running->key.shard] = {running->progress, running->key};
+      effects.fits[running->key.index] = {running->progress, running->key};
     } else if (std::holds_alternative<job::TimerExpired>(event)) {
       report_.round = ++summary_.round;
       effects.commits.push_back({.summary = summary_, .report = std::exchange(report_, {})});
@@ -66,7 +66,7 @@ class TestKind final : public job::Kind {
             .fraction = job::fraction_of(summary_.round, plan_.rounds)};
   }
   [[nodiscard]] std::string task_name(TaskKey key) const override {
-    return fmt::format("task {}", key.shard);
+    return fmt::format("task {}", key.index);
   }
   [[nodiscard]] job::ShareUnit share_unit() const override {
     return plan_.operation == Operation::kPredict ? job::ShareUnit::kRows

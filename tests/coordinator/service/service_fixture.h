@@ -137,7 +137,7 @@ class InProcessLink final : public NodeLink {
         response.result.output.bytes = share_bytes(std::move(delta));
         return response;
       case Fault::kReturnsTheRoundBefore:
-        --response.task.round;
+        --response.task.step;
         return response;
       default:
         return response;

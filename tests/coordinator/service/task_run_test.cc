@@ -112,7 +112,7 @@ TEST_F(TaskRunTest, RejectsAMismatchedResultWithoutDownloadingIt) {
   expect_invalid("sent a result of 17 bytes; the task's limit is 16");
   link_.response.weights = {};
   expect_invalid("started from the wrong weights");
-  link_.response.task.round = 1;
+  link_.response.task.step = 1;
   expect_invalid("responded for the wrong task attempt");
   EXPECT_EQ(link_.fetched, 0);
 }

@@ -59,7 +59,7 @@ TEST(Corruption, AWrongSizeAndAStaleRoundAreAnnounced) {
   EXPECT_TRUE(checksum_fits(response));
   response = done();
   EXPECT_TRUE(corrupt(response, {CorruptionKind::kStale, 0}));
-  EXPECT_EQ(response.task.round, 2U);
+  EXPECT_EQ(response.task.step, 2U);
 }
 
 TEST(Corruption, IsDeferredForOutputsThatAreNotInline) {

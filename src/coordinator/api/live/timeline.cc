@@ -54,17 +54,17 @@ void Timeline::attempt_started(const StartAttempt& attempt, const Address& node)
   if (job.attempts.size() >= kAttemptsKept) {
     job.attempts.pop_front();
   }
-  job.failed.erase(job.failed.begin(), job.failed.lower_bound({task.round, 0}));
+  job.failed.erase(job.failed.begin(), job.failed.lower_bound({task.step, 0}));
   job.attempts.emplace_back().number = task.attempt;
   wire::TaskSpan& span = job.attempts.back().span;
   span.job_id = task.job;
   span.node = node.text();
-  span.round = static_cast<std::int32_t>(task.round);
-  span.shard = static_cast<std::int32_t>(task.shard) + 1;
+  span.round = static_cast<std::int32_t>(task.step);
+  span.shard = static_cast<std::int32_t>(task.index) + 1;
   span.start = seconds_at(TimePoint::clock::now());
   span.queued = span.start - seconds_at(attempt.ready_at);
   span.outcome = wire::TaskSpanOutcome::RUNNING;
-  span.repeated = job.failed.contains({task.round, task.shard});
+  span.repeated = job.failed.contains({task.step, task.index});
 }
 
 void Timeline::attempt_ended(const TaskId& task,
@@ -77,8 +77,8 @@ void Timeline::attempt_ended(const TaskId& task,
   }
   std::deque<Entry>& attempts = job->second.attempts;
   const auto entry = std::find_if(attempts.rbegin(), attempts.rend(), [&](const Entry& candidate) {
-    return candidate.number == task.attempt && std::cmp_equal(candidate.span.round, task.round) &&
-           std::cmp_equal(candidate.span.shard, task.shard + 1);
+    return candidate.number == task.attempt && std::cmp_equal(candidate.span.round, task.step) &&
+           std::cmp_equal(candidate.span.shard, task.index + 1);
   });
   if (entry == attempts.rend()) {
     return;
@@ -91,9 +91,9 @@ void Timeline::attempt_ended(const TaskId& task,
     // Bound the node's own timings by the observed duration.
     span.compute = std::min(span.seconds, std::max(0.0, outcome.result.compute_seconds));
     span.delay = std::min(span.seconds - span.compute, std::max(0.0, outcome.result.delay_seconds));
-    job->second.failed.erase({task.round, task.shard});
+    job->second.failed.erase({task.step, task.index});
   } else if (span.outcome == wire::TaskSpanOutcome::FAILED) {
-    job->second.failed.emplace(task.round, task.shard);
+    job->second.failed.emplace(task.step, task.index);
   }
 }
 
