@@ -6,7 +6,7 @@
 
 #include "ml/learners/mlp/mlp_member.h"
 #include "ml/predictor.h"
-#include "ml/train_shard.h"
+#include "ml/training/initial_parameters.h"
 #include "workloads.h"
 
 namespace gradmill::bench {

@@ -10,8 +10,9 @@
 #include "base/check.h"
 #include "ml/kernel/kernels.h"
 #include "ml/threads/parallel.h"
-#include "ml/train_shard.h"
+#include "ml/training/initial_parameters.h"
 #include "ml/training/server_optimizer.h"
+#include "ml/training/trainer.h"
 #include "workloads.h"
 
 namespace gradmill::bench {
@@ -32,7 +33,7 @@ void train(benchmark::State& state,
   const std::string parameters = ml::initial_parameter_bytes(rule);
   const auto threads = static_cast<int>(state.range(0));
   while (state.KeepRunningBatch(rule.epochs)) {
-    GRADMILL_CHECK(!ml::train_shard(rule, samples, parameters, {}, threads, {}).diverged);
+    GRADMILL_CHECK(!ml::Trainer(threads).train(rule, samples, parameters, {}, {}).diverged);
   }
   count_passes(state, rule.topology, shard.rows);
   ml::choose_kernel(ml::KernelChoice::kGradmill);
@@ -82,7 +83,7 @@ void letters_example(benchmark::State& state) {
     for (std::uint32_t round = 1; round <= 3; ++round) {
       ml::coarse_parallel_for(samples.size(), 2, [&](std::size_t k, int /*worker*/) {
         const ml::TaskPosition position = {round, 3, static_cast<std::uint32_t>(k)};
-        results[k] = ml::train_shard(rule, samples[k], parameters, position, 1, {});
+        results[k] = ml::Trainer(1).train(rule, samples[k], parameters, position, {});
         deltas[k] = {results[k].delta, deltas[k].rows};
       });
       parameters = ml::server_step(parameters, deltas, rule.precision, {}, server);

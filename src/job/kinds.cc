@@ -7,7 +7,7 @@
 #include "job/prediction/prediction_kind.h"
 #include "job/rounds/rounds_kind.h"
 #include "job/workflow/workflow_kind.h"
-#include "ml/train_shard.h"
+#include "ml/training/initial_parameters.h"
 #include "model/evaluation/validation_rows.h"
 
 namespace gradmill::job {

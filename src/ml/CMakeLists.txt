@@ -56,7 +56,7 @@ gradmill_sources(gradmill_ml_training
           inputs/embedding_optimizer.cc inputs/input_expander.cc inputs/input_relevance.cc inputs/label_variance.cc
           inputs/sample_blocks.cc inputs/sample_rows.cc inputs/target_statistics.cc kernel/kernels.cc
           learners/mlp/mlp_inference.cc link.cc numerics/exact_math.cc predictor.cc samples.cc threads/parallel.cc
-          threads/team.cc topology.cc train_shard.cc training/batch_trainer.cc training/compact_training.cc
+          threads/team.cc topology.cc training/batch_trainer.cc training/compact_training.cc
           training/initial_parameters.cc training/input_scales.cc training/optimizer.cc training/row_order.cc
           training/schedule.cc training/trainer.cc)
 gradmill_sources(gradmill_ml_fits

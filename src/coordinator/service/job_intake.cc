@@ -7,7 +7,7 @@
 #include <fmt/core.h>
 
 #include "base/error.h"
-#include "ml/train_shard.h"
+#include "ml/training/initial_parameters.h"
 #include "ml/training/server_optimizer.h"
 #include "model/evaluation/trained_model.h"
 #include "model/formats/item_shard.h"

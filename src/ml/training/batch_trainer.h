@@ -56,7 +56,7 @@ class BatchTrainer {
   [[nodiscard]] bool is_compatible(const TrainingConfig& rule) const;
 
   /// Trains a network on one data shard, starting from `parameters`, and returns the parameter
-  /// update (see train_shard()).
+  /// update (see Trainer::train()).
   [[nodiscard]] TrainingResult train(const TrainingConfig& rule,
                                      const SampleRows<T>& samples,
                                      std::string_view parameters,

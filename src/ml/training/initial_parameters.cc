@@ -6,6 +6,9 @@
 #include <cstdint>
 #include <random>
 
+#include "ml/ensemble/member.h"
+#include "ml/parameter_bytes.h"
+
 namespace gradmill::ml {
 namespace {
 
@@ -60,5 +63,16 @@ std::vector<T> initial_parameters(const TrainingConfig& rule) {
 
 template std::vector<float> initial_parameters(const TrainingConfig&);
 template std::vector<double> initial_parameters(const TrainingConfig&);
+
+std::string initial_parameter_bytes(const TrainingConfig& rule) {
+  std::string bytes;
+  for (std::uint32_t member = 0; member < network_count(rule); ++member) {
+    const TrainingConfig own = member_rule(rule, member);
+    bytes += rule.precision == Precision::kDouble
+                 ? bytes_from<double>(initial_parameters<double>(own))
+                 : bytes_from<float>(initial_parameters<float>(own));
+  }
+  return bytes;
+}
 
 }  // namespace gradmill::ml

@@ -1,6 +1,7 @@
 // Weight initialisation.
 #pragma once
 
+#include <string>
 #include <vector>
 
 #include "ml/training_config.h"
@@ -22,5 +23,9 @@ template <class T>
 
 extern template std::vector<float> initial_parameters(const TrainingConfig&);
 extern template std::vector<double> initial_parameters(const TrainingConfig&);
+
+/// Returns the initial parameters of all networks of a job, little endian, in the floating-point
+/// type `rule.precision`.
+[[nodiscard]] std::string initial_parameter_bytes(const TrainingConfig& rule);
 
 }  // namespace gradmill::ml
