@@ -7,6 +7,7 @@
 
 #include "base/error.h"
 #include "base/plain_text.h"
+#include "ml/gradient/gradient_kernel.h"
 #include "ml/kernel/kernels.h"
 #include "ml/learners/cnn/cnn_learner.h"
 #include "ml/learners/mlp/mlp_learner.h"

@@ -131,6 +131,12 @@ struct TaskPosition {
   return rule.members == 0 ? 1 : rule.members;
 }
 
+/// Returns a copy of `rule` with a distinct random seed for the given ensemble member.
+[[nodiscard]] inline TrainingConfig member_rule(TrainingConfig rule, std::uint32_t member) {
+  rule.seed += member;
+  return rule;
+}
+
 /// Returns the size in bytes of the concatenated parameters of network_count() networks.
 [[nodiscard]] inline std::uint64_t weight_bytes(const TrainingConfig& rule) {
   return network_count(rule) * network_bytes(rule);

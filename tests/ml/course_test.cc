@@ -10,6 +10,7 @@
 
 #include "base/digest.h"
 #include "ml/evaluator.h"
+#include "ml/gradient/gradient_kernel.h"
 #include "ml/kernel/kernels.h"
 #include "ml/letters.h"
 #include "ml/train_shard.h"

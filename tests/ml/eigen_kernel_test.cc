@@ -16,6 +16,7 @@
 #include "base/digest.h"
 #include "ml/both_precisions.h"
 #include "ml/evaluator.h"
+#include "ml/gradient/gradient_kernel.h"
 #include "ml/gradients.h"
 #include "ml/kernel/kernels.h"
 #include "ml/parameter_bytes.h"

@@ -10,7 +10,7 @@
 #include "job/task_runner.h"
 #include "ml/ensemble/early_stopping.h"
 #include "ml/inputs/target_statistics.h"
-#include "ml/rounds/round_messages.h"
+#include "ml/learners/mlp/round_messages.h"
 #include "model/formats/shard_blob.h"
 #include "pipeline/preparer.h"
 #include "pipeline/test_tables.h"

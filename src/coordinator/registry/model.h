@@ -4,6 +4,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -127,5 +128,21 @@ struct AliasMove {
 
 /// The number of recent entries that a model's history keeps.
 inline constexpr std::size_t kHistoryMax = 1000;
+
+/// The existing versions that an alias has pointed to: a rollback stack with the current one last.
+using AliasStations = std::vector<std::uint32_t>;
+
+/// A model's aliases changed.
+struct ModelAliases {
+  std::string model;
+  std::uint32_t last_version = 0;  ///< The highest number ever assigned.
+  std::vector<AliasMove> history;  ///< The last kHistoryMax changes, oldest first.
+  std::map<std::string, AliasStations> stations{};
+};
+
+struct ModelRemoved {
+  std::string model;
+  std::uint32_t version = 0;  ///< 0 removes the whole model.
+};
 
 }  // namespace gradmill::coordinator

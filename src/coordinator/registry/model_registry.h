@@ -12,7 +12,6 @@
 #include <vector>
 
 #include "coordinator/registry/model.h"
-#include "coordinator/scheduler/record.h"
 
 namespace gradmill::coordinator {
 

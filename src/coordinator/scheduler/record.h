@@ -147,22 +147,6 @@ struct SchedulingSet {
   SchedulingMode mode = SchedulingMode::kGlobal;
 };
 
-/// The existing versions that an alias has pointed to: a rollback stack with the current one last.
-using AliasStations = std::vector<std::uint32_t>;
-
-/// A model's aliases changed.
-struct ModelAliases {
-  std::string model;
-  std::uint32_t last_version = 0;  ///< The highest number ever assigned.
-  std::vector<AliasMove> history;  ///< The last kHistoryMax changes, oldest first.
-  std::map<std::string, AliasStations> stations{};
-};
-
-struct ModelRemoved {
-  std::string model;
-  std::uint32_t version = 0;  ///< 0 removes the whole model.
-};
-
 /// The idempotency key of a request whose changes are in the same transaction.
 struct CallMade {
   std::string call;

@@ -213,11 +213,6 @@ class MemberTraining {
 
 }  // namespace
 
-TrainingConfig member_rule(TrainingConfig rule, std::uint32_t member) {
-  rule.seed += member;
-  return rule;
-}
-
 template <class T>
 FitResult train_member(const TrainingConfig& rule,
                        const SampleRows<T>& samples,

@@ -17,10 +17,6 @@ struct FitAttempt {
   FitControl control;
 };
 
-/// Returns a copy of the training configuration `rule` with a distinct random seed for the given
-/// ensemble member.
-[[nodiscard]] TrainingConfig member_rule(TrainingConfig rule, std::uint32_t member);
-
 /// Trains one network and selects an epoch on its held-out fold; see run_fit().
 ///
 /// The best epoch has the lowest FoldMetrics::score. (The error rate is too coarse for this, and

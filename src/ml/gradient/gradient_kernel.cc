@@ -25,6 +25,10 @@ template std::unique_ptr<GradientKernel<double>> make_gradient_kernel(const Trai
                                                                       int,
                                                                       CompactInputs<double>*);
 
+const char* kernel_id() {
+  return chosen_kernel() == KernelChoice::kEigen ? kernels().eigen->id : "lanes64-3";
+}
+
 int training_team_size(int threads) {
   // The Eigen kernel opens its own parallel regions, which would be serial inside a team.
   return chosen_kernel() == KernelChoice::kEigen ? 1 : threads;

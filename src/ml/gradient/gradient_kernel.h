@@ -126,6 +126,10 @@ template <class T>
 [[nodiscard]] std::unique_ptr<GradientKernel<T>> make_gradient_kernel(
     const TrainingConfig& rule, int threads, CompactInputs<T>* compact = nullptr);
 
+/// Returns an identifier of the numerical kernels in use (hand-tuned or Eigen). Processes with
+/// equal identifiers compute bit-identical results.
+[[nodiscard]] const char* kernel_id();
+
 /// Returns the size of the team (see with_team()) in which to train with `threads` threads.
 [[nodiscard]] int training_team_size(int threads);
 

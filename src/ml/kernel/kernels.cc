@@ -9,7 +9,6 @@
 
 #include "base/check.h"
 #include "base/error.h"
-#include "ml/gradient/eigen_gradient.h"
 
 namespace gradmill::ml {
 
@@ -114,9 +113,5 @@ void choose_kernel(KernelChoice choice) {
 }
 
 KernelChoice chosen_kernel() { return choice_of_process; }
-
-const char* kernel_id() {
-  return choice_of_process == KernelChoice::kEigen ? kernels().eigen->id : "lanes64-3";
-}
 
 }  // namespace gradmill::ml

@@ -38,8 +38,4 @@ inline constexpr std::array<std::string_view, 2> kKernelNames = {"gradmill", "ei
 void choose_kernel(KernelChoice choice);
 [[nodiscard]] KernelChoice chosen_kernel();
 
-/// Returns an identifier of the numerical kernels in use (hand-tuned or Eigen). Processes with
-/// equal identifiers compute bit-identical results.
-[[nodiscard]] const char* kernel_id();
-
 }  // namespace gradmill::ml

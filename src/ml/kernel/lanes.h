@@ -14,7 +14,7 @@
 #include <type_traits>
 #include <utility>
 
-#include "ml/kernel/isa.h"
+#include "ml/numerics/isa.h"
 
 #if defined(__AVX512F__) || (defined(__AVX2__) && defined(__FMA__))
 #include <immintrin.h>

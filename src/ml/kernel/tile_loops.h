@@ -3,7 +3,7 @@
 
 #include <cstddef>
 
-#include "ml/kernel/isa.h"
+#include "ml/numerics/isa.h"
 
 namespace gradmill::ml {
 inline namespace GRADMILL_ISA {

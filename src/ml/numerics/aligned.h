@@ -6,7 +6,7 @@
 #include <new>
 #include <span>
 
-#include "ml/kernel/isa.h"
+#include "ml/numerics/isa.h"
 
 namespace gradmill::ml {
 

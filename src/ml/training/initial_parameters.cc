@@ -6,7 +6,6 @@
 #include <cstdint>
 #include <random>
 
-#include "ml/ensemble/member.h"
 #include "ml/parameter_bytes.h"
 
 namespace gradmill::ml {

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "ml/inputs/sample_rows.h"
-#include "ml/rounds/round_messages.h"
+#include "ml/learners/mlp/round_messages.h"
 
 namespace gradmill::ml {
 
