@@ -22,14 +22,14 @@ declare -A allowed=(
   [ml/ensemble]="ml ml/gradient ml/inputs ml/metrics ml/numerics ml/threads ml/training"
   [ml/gradient]="ml ml/inputs ml/kernel ml/numerics ml/threads"
   [ml/inputs]="ml ml/kernel ml/numerics"
-  [ml/kernel]=""
+  [ml/kernel]="ml/numerics"
   [ml/learners/cnn]="ml ml/ensemble ml/learners/mlp ml/metrics ml/numerics ml/rounds ml/training"
   [ml/learners/mlp]="ml ml/ensemble ml/gradient ml/inputs ml/numerics ml/rounds ml/threads ml/training"
   [ml/learners/trees]="ml ml/ensemble ml/inputs ml/metrics ml/numerics"
   [ml/metrics]="ml ml/numerics"
   [ml/network]="ml ml/gradient ml/kernel ml/metrics ml/numerics ml/threads ml/training"
   [ml/numerics]=""
-  [ml/rounds]="ml ml/ensemble"
+  [ml/rounds]="ml"
   [ml/threads]="ml/numerics"
   [ml/training]="ml ml/gradient ml/inputs ml/kernel ml/numerics ml/threads"
 
@@ -57,7 +57,7 @@ declare -A allowed=(
 
   [job]="job/ensemble job/prediction job/rounds job/workflow ml/* model model/evaluation model/explanation model/formats
          model/pretrained protocol"
-  [job/ensemble]="job job/rounds ml/rounds model/evaluation model/formats protocol"
+  [job/ensemble]="job job/rounds ml/ensemble ml/rounds model/evaluation model/formats protocol"
   [job/prediction]="job model/formats protocol"
   [job/rounds]="job ml/* protocol"
   [job/workflow]="job protocol"
@@ -67,7 +67,7 @@ declare -A allowed=(
   [pipeline/embed]="pipeline/encode pipeline/options pipeline/read pipeline/split pipeline/workflow base/formats
                     job/prediction ml model/formats model/pretrained protocol"
   [pipeline/encode]="pipeline/plan pipeline/split base/formats ml model/evaluation model/formats protocol table/*"
-  [pipeline/evaluate]="pipeline/plan pipeline/predict pipeline/read base/formats ml/* model model/evaluation
+  [pipeline/evaluate]="pipeline/encode pipeline/plan pipeline/predict pipeline/read base/formats ml/* model model/evaluation
                        model/formats protocol table/*"
   [pipeline/options]="base/formats ml/* model/formats protocol table/*"
   [pipeline/plan]="pipeline/options pipeline/profile pipeline/read base/formats ml/* model model/formats

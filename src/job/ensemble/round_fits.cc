@@ -4,8 +4,8 @@
 
 #include <fmt/core.h>
 
+#include "job/ensemble/fit_task.h"
 #include "job/ensemble/running_fits.h"
-#include "job/rounds/training_task.h"
 #include "job/task_output.h"
 #include "ml/rounds/fit_in_rounds.h"
 

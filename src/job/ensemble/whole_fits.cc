@@ -6,8 +6,8 @@
 #include <fmt/core.h>
 
 #include "base/overload.h"
+#include "job/ensemble/fit_task.h"
 #include "job/ensemble/running_fits.h"
-#include "job/rounds/training_task.h"
 
 namespace gradmill::job {
 namespace {

@@ -1,5 +1,6 @@
 #include "job/rounds/rounds_kind.h"
 
+#include <cmath>
 #include <map>
 #include <utility>
 #include <vector>
@@ -7,11 +8,46 @@
 #include <fmt/core.h>
 
 #include "base/overload.h"
-#include "job/rounds/training_task.h"
 #include "job/task_output.h"
 
 namespace gradmill::job {
 namespace {
+
+std::string training_result_defect(const ml::TrainingConfig& rule,
+                                   std::uint64_t expected_bytes,
+                                   const TaskResult& result) {
+  const std::string_view delta = *result.output.bytes;
+  if (delta.size() != expected_bytes) {
+    return fmt::format(
+        "sent a delta of {} bytes; the weights have {}", delta.size(), expected_bytes);
+  }
+  if (!ml::all_finite(delta, rule.precision) || !std::isfinite(result.loss)) {
+    return "sent a delta that is not finite";
+  }
+  // Only one of the two limits is set, and a step covers at most one epoch.
+  if (result.epochs > std::uint64_t{rule.epochs} + rule.steps_per_round) {
+    return "sent an invalid number of epochs";
+  }
+  return "";
+}
+
+/// Returns the task that trains one shard for one round.
+Task training_task(const Definition& definition, TaskKey key, const Blob& weights) {
+  const RoundsPlan& plan = *definition.specification->rounds();
+  const std::shared_ptr<const ml::TrainingConfig> rule(definition.specification, &plan.rule);
+  const std::uint64_t bytes = weights.ref.bytes;
+  return {.key = key,
+          .input = {.operation = Operation::kTrainShard,
+                    .rule = rule,
+                    .rounds = plan.rounds,
+                    .weights = weights,
+                    .shard = definition.specification->shards[key.index]},
+          .rows = definition.shard_rows[key.index],
+          .output_bytes_max = bytes,
+          .verify = [rule, bytes](const TaskResult& result) {
+            return training_result_defect(*rule, bytes, result);
+          }};
+}
 
 /// Averages a round's weight updates and applies the server optimiser; see RoundUpdate::aggregate.
 struct FederatedAverage {

@@ -1,12 +1,9 @@
-// Builds the tasks of training jobs.
+// The task that runs a whole fit.
 #pragma once
 
 #include "job/kinds.h"
 
 namespace gradmill::job {
-
-/// Returns the task that trains one shard of a round from `weights`.
-[[nodiscard]] Task training_task(const Definition& definition, TaskKey key, const Blob& weights);
 
 /// Returns the task that runs one fit of an ensemble.
 [[nodiscard]] Task fit_task(const Definition& definition, TaskKey key, const ml::FitSpec& spec);
