@@ -90,19 +90,6 @@ HeaderList request_headers(const S3Config& config, const S3Request& request) {
   return headers;
 }
 
-/// Returns the path of the system's trusted certificates, or an empty string. The default of
-/// libcurl is a path on the machine that built it, which is wrong in a wheel.
-std::string find_system_ca_bundle() {
-  for (const char* const path : {"/etc/ssl/certs/ca-certificates.crt",  // Debian, Ubuntu, Arch
-                                 "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem",  // Red Hat
-                                 "/etc/ssl/ca-bundle.pem"}) {                          // SUSE
-    if (::access(path, R_OK) == 0) {
-      return path;
-    }
-  }
-  return "";
-}
-
 void set_connection_options(CURL* handle, const S3Config& config) {
   set_option(handle, CURLOPT_AWS_SIGV4, ("aws:amz:" + config.region + ":s3").c_str());
   set_option(handle, CURLOPT_USERNAME, config.access_key_id.c_str());
@@ -196,6 +183,17 @@ S3Response perform_transfer(CURL* handle, const S3Request& request) {
 }
 
 }  // namespace
+
+std::string find_system_ca_bundle() {
+  for (const char* const path : {"/etc/ssl/certs/ca-certificates.crt",  // Debian, Ubuntu, Arch
+                                 "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem",  // Red Hat
+                                 "/etc/ssl/ca-bundle.pem"}) {                          // SUSE
+    if (::access(path, R_OK) == 0) {
+      return path;
+    }
+  }
+  return "";
+}
 
 S3Response S3Transport::send(const S3Request& request) {
   const HeaderList headers = request_headers(config_, request);

@@ -14,6 +14,10 @@
 
 namespace gradmill::blob {
 
+/// Returns the path of the system's trusted certificates, or an empty string. The default of
+/// libcurl is a path on the machine that built it, which is wrong in a wheel.
+[[nodiscard]] std::string find_system_ca_bundle();
+
 /// A request for an object or for the bucket.
 struct S3Request {
   std::string method;

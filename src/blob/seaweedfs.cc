@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "base/json_text.h"
 #include "blob/s3_config.h"
+#include "blob/s3_transport.h"
 
 namespace gradmill::blob {
 namespace {
@@ -42,6 +43,9 @@ SeaweedLocator::SeaweedLocator(const std::string& location,
       handle_(curl_easy_init(), curl_easy_cleanup) {
   if (handle_ == nullptr) {
     throw std::bad_alloc();
+  }
+  if (const std::string bundle = find_system_ca_bundle(); !bundle.empty()) {
+    curl_easy_setopt(handle_.get(), CURLOPT_CAINFO, bundle.c_str());
   }
 }
 

@@ -73,6 +73,9 @@ class Checkout:
         assert process.returncode == 1
         return message
 
+    def run(self, *command):
+        return subprocess.run(command, cwd=self.directory, env=self.environment, stdin=subprocess.DEVNULL, capture_output=True, text=True)
+
     def install(self):
         process = self.start()
         errors = process.communicate()[1]
@@ -118,6 +121,87 @@ def test_an_interruption(checkout, number):
         os.killpg(process.pid, number)
     assert process.returncode != 0
     checkout.install()
+
+
+def test_concurrent_first_runs(tmp_path):
+    checkout = Checkout(tmp_path / "gradmill")
+    with checkout.start() as first:
+        wait_until(lambda: any(checkout.directory.glob("build/conda.partial/packages/*")), "the download", 120)
+        checkout.install()
+        errors = first.communicate()[1]
+    assert first.returncode == 0, errors
+
+
+@pytest.mark.parametrize("checkout", ["micromamba", "mamba", "conda"], indirect=True)
+def test_licences_of_packages_in_a_shared_cache(checkout, tmp_path):
+    (checkout.home / ".condarc").write_text(f"pkgs_dirs: [{tmp_path}/shared]\n")
+    certificates = os.environ.get("SSL_CERT_FILE", "true")
+    filling = checkout.run("env", f"CONDA_SSL_VERIFY={certificates}", f"MAMBA_SSL_VERIFY={certificates}", *tmp_path.glob("bin/*"),
+                           "create", "--yes", "--prefix", tmp_path / "other", "--override-channels", "--channel=conda-forge", "jq=1.8.2")
+    assert filling.returncode == 0, filling.stderr
+    assert checkout.run("scripts/support/install-toolchain").returncode == 0
+    assert any(checkout.directory.glob("build/conda/conda-meta/jq-*.licenses/*"))
+
+
+@pytest.mark.parametrize("checkout", ["pip"], indirect=True)
+@pytest.mark.parametrize("variable", ["PIP_USER", "PIP_REQUIRE_VIRTUALENV"])
+def test_pip_settings_and_the_download_of_micromamba(checkout, variable):
+    checkout.environment[variable] = "1"
+    checkout.install()
+
+
+def test_pip_settings_and_a_virtual_environment(tmp_path):
+    checkout = Checkout(tmp_path / "gradmill")
+    checkout.environment |= {"GRADMILL_TOOLCHAIN": "debian", "PIP_USER": "1"}
+    (checkout.directory / "scripts/support/build-requirements.txt").write_text("pathspec\n")
+    result = checkout.run("scripts/support/install-python-packages", "--tools")
+    assert result.returncode == 0, result.stderr
+
+
+WITHOUT_ROOT = ("unshare", f"--map-user={USER}", f"--map-group={USER}")
+
+
+@pytest.fixture
+def debian_checkout(tmp_path):
+    """A checkout with a Debian build and a user's virtual environment, on a machine that lacks only libgtest-dev."""
+    made = Checkout(tmp_path / "gradmill")
+    shutil.copytree(ROOT / "tests/suites", made.directory / "tests/suites")
+    query = tmp_path / "dpkg-query"
+    query.write_text('#!/bin/sh\ncase "$*" in *libgtest-dev*) echo not-installed ;; *) echo installed ;; esac\n')
+    query.chmod(0o755)
+    made.environment |= {"GRADMILL_TOOLCHAIN": "", "PATH": f"{tmp_path}:{os.environ['PATH']}"}
+    assert made.run(*WITHOUT_ROOT, "scripts/support/install-toolchain").returncode == 0
+    for name in ("release/CMakeCache.txt", "venv/pyvenv.cfg", "mine/pyvenv.cfg"):
+        path = made.directory / "build" / name
+        path.parent.mkdir()
+        path.touch()
+    return made
+
+
+def test_a_missing_package_keeps_the_debian_build(debian_checkout):
+    result = debian_checkout.run(*WITHOUT_ROOT, "scripts/support/install-toolchain", "libgtest-dev")
+    assert result.returncode == 1
+    assert "apt-get install --no-install-recommends libgtest-dev\n" in result.stderr
+    assert "--toolchain conda" in result.stderr
+    assert (debian_checkout.directory / "build/release").exists()
+
+
+def test_a_debian_suite_stays_on_debian(debian_checkout):
+    shutil.rmtree(debian_checkout.directory / "build/release")
+    assert "Ask an administrator" in debian_checkout.run(*WITHOUT_ROOT, "scripts/test", "--suite", "asan").stderr
+    assert not (debian_checkout.directory / "build/conda").exists()
+
+
+def test_the_standard_suite_reports_a_change_of_toolchain(debian_checkout):
+    errors = debian_checkout.run(*WITHOUT_ROOT, "scripts/test").stderr  # It fails later, because there are no sources.
+    assert "to conda, because installing libgtest-dev needs root; removing build/release build/venv\n" in errors
+    assert not (debian_checkout.directory / "build/release").exists()
+    assert (debian_checkout.directory / "build/mine").exists()
+
+
+@pytest.mark.parametrize("name", ["a,b", "a[b", "a]b", "a:b"])
+def test_a_path_with_punctuation(tmp_path, name):
+    assert "move the checkout to a path without" in Checkout(tmp_path / name).error()
 
 
 def test_a_path_with_spaces_and_a_moved_checkout(tmp_path):

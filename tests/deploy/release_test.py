@@ -25,7 +25,7 @@ def test_builds_what_the_workflow_publishes(tmp_path):
     (source,) = tmp_path.glob("pypi/*.tar.gz")
     with tarfile.open(source) as archive:
         files = {name.partition("/")[2] for name in archive.getnames()}
-    tracked = run(["git", "-C", ROOT, "ls-files", "--cached", "--others", "--exclude-standard"]).split("\n")
+    tracked = run(["git", "-C", ROOT, "ls-files"]).split("\n")
     assert files - {"PKG-INFO"} == set(filter(None, tracked))
 
 
