@@ -29,6 +29,7 @@ validation:
   omitted_files: warn
   unrecognized_links: warn
   anchors: warn
+  absolute_links: ignore  # These lead into the repository; tests/source_links.py checks them.
 
 nav:
   - Home: index.md
@@ -89,6 +90,7 @@ nav:
       - reference/platforms.md
   - Design:
       - design/training.md
+      - design/one-round.md
       - design/scheduling.md
       - design/guarantees.md
       - design/accuracy.md
