@@ -50,6 +50,8 @@ class Contents:
 
     def finished_work(self):
         found = {"labels": self.labels("finished-prediction")}
+        for file in self.directory.glob("*.safetensors"):  # A bare name would mean that file.
+            file.unlink()
         for model in ("table", "table@stable", "data"):
             response = self.client("predict", model, "rows.csv")
             found[model] = response["version"], response["predictions"]
