@@ -1,4 +1,4 @@
-// Converts between the types of the public API and those of the engine.
+// Converts between the types of the public API and those of the pipeline.
 #pragma once
 
 #include <cmath>

@@ -62,8 +62,11 @@ class DataPreparer final : public job::Preparer {
     const auto encode = [&] {
       // The stages of a small table take less time than sending them to nodes would.
       LocalStageRunner here(1, options.stop, runner.loader());
+      const auto has_many_ranges = [&](const std::vector<std::string>& paths) {
+        return has_ranges(paths, manifest, kPartitionsOfLargeTable, runner.loader());
+      };
       const bool is_large =
-          has_ranges(manifest.files.training, manifest, kPartitionsOfLargeTable, runner.loader());
+          has_many_ranges(manifest.files.training) || has_many_ranges(manifest.files.validation);
       return encode_table({manifest, options, files},
                           is_large ? static_cast<StageRunner&>(runner) : here);
     };

@@ -247,7 +247,7 @@ class JobCreator {
       }
       const std::string name = std::filesystem::path(path).filename();
       for (Diagnostic& note : notes) {
-        if (const std::size_t at = note.message.find(path); at != std::string::npos) {
+        for (std::size_t at = 0; (at = note.message.find(path)) != std::string::npos;) {
           note.message.replace(at, path.size(), name);
         }
       }

@@ -400,6 +400,71 @@ TEST_F(Partitions, GiveTheTypesAndWarningsOfASmallTable) {
   }
 }
 
+TEST_F(Partitions, ExcludeAValidationOutlierThatTheSampleMisses) {
+  const auto row = [](int n) { return fmt::format("{:.6f},{:.6f}", std::sin(n), std::cos(n)); };
+  const std::string validation =
+      csv("x,y", [&](int n) { return n == 3210 ? "1000000000.5,0.5" : row(n + kRows); });
+  const DataPaths paths = {{files_.emplace_back(csv("x,y", row)).path()},
+                           files_.emplace_back(validation).path()};
+  for (const std::uint64_t partition_bytes : {default_partition_bytes(), std::uint64_t{8192}}) {
+    resolvers_.partition_bytes = partition_bytes;
+    const TrainingJob job = create_training_job(paths, small_rounds(), resolvers_);
+    EXPECT_THAT(message(job.schema.warnings, "validation_outliers"),
+                ContainsRegex("1 of 6000.*'x' has 1000000000.5.*are excluded"));
+    EXPECT_TRUE(job.specification.training().table.outliers_removed);
+  }
+}
+
+TEST_F(Partitions, FindTheOneRowThatChangesTheMeaningOfAColumn) {
+  const auto with_odd_row = [](const std::function<std::string(int)>& usual,
+                               const std::string& odd) {
+    return csv("v,x,y", [&](int n) { return (n == 3210 ? odd : usual(n)) + ',' + xy(n); });
+  };
+  const auto codes = [&](const std::string& text, const OptionValues& options = {}) {
+    std::vector<std::string> all;
+    std::ranges::transform(
+        create({text}, options).schema.warnings, std::back_inserter(all), &Diagnostic::code);
+    return all;
+  };
+  using testing::Contains;
+  using testing::Not;
+  const auto day = [](int n) { return fmt::format("{:02}/{:02}/2020", 1 + n % 11, 1 + n % 12); };
+  EXPECT_THAT(codes(with_odd_row(day, "25/03/2020")),
+              Not(Contains(testing::AnyOf("ambiguous_dates", "invalid_values"))));
+  const auto time = [](int n) {
+    return fmt::format("2021-03-{:02}T10:{:02}:00", 1 + n % 28, n % 59);
+  };
+  EXPECT_THAT(codes(with_odd_row(time, "2021-03-04T10:00:00+02:00")), Contains("invalid_values"));
+  const auto mass = [](int n) { return fmt::format("{} kg", 1 + n % 99); };
+  EXPECT_THAT(codes(with_odd_row(mass, "90 lb")), Contains("mixed_units"));
+  EXPECT_THAT(codes(with_odd_row(mass, "1000000000 kg"), {{"sample_weight", "v"}}),
+              Contains("dominant_weight"));
+  const std::string amounts =
+      csv("x,y", [](int n) { return fmt::format("{},{}.5 kg", std::sin(n), n); });
+  EXPECT_THAT(codes(amounts + ",18000000 kg\n"), Contains("totals_row"));
+}
+
+TEST_F(Partitions, FindTheFewRowsThatHaveAWeight) {
+  const std::string text =
+      csv("x,y,w", [](int n) { return xy(n) + (n % 701 == 1 ? ",1.5" : ",0"); });
+  EXPECT_EQ(shards(create({text}, {{"sample_weight", "w"}})).front().rows, 9U);
+}
+
+TEST_F(Partitions, FindADuplicateFileWithItsColumnsInAnotherOrder) {
+  const std::string reversed =
+      csv("y,x", [](int n) { return fmt::format("{},{:.7f}", n % 2, std::sin(n)); });
+  EXPECT_THAT(message(create({csv("x,y", xy), reversed}).schema.warnings, "duplicate_files"),
+              HasSubstr("count twice"));
+}
+
+TEST_F(Partitions, IdentifyTheScoredRowsByAllOfThem) {
+  const auto identity = [&](const std::function<std::string(int)>& row) {
+    return create({csv("x,y", row)}).specification.training().table.validation_rows;
+  };
+  EXPECT_EQ(identity([](int n) { return xy(kRows - 1 - n); }), identity(xy));
+  EXPECT_NE(identity([](int n) { return xy(n == 3210 ? kRows : n); }), identity(xy));
+}
+
 TEST_F(Partitions, GiveOneJobForFilesAndForParsedRows) {
   const DataFiles files = {{files_.emplace_back(text_of(tree_rows(3000))).path()}, {}, {}};
   const auto shards_of = [&](TrainingInput input, std::uint64_t partition_bytes) {

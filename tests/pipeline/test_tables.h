@@ -1,4 +1,4 @@
-// Small, easily learned tables and training helpers for the engine tests.
+// Small, easily learned tables and training helpers for the pipeline tests.
 #pragma once
 
 #include <cmath>

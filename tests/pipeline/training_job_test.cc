@@ -122,6 +122,18 @@ TEST(TrainingJob, ShardsByFileForGdAndWarnsAboutClassSkew) {
               Contains(HasSubstr("class distribution differs between shards")));
 }
 
+TEST(TrainingJob, WarnsAboutADoubledTableButNotAboutALookupTable) {
+  const auto warnings = [](int distinct) {
+    std::string text = "x,y\n";
+    for (int n = 0; n < 200; ++n) {
+      text += std::to_string(n % distinct) + (n % 4 < 2 ? ".5,a\n" : ".5,b\n");
+    }
+    return lines_for(job_of({text}).schema.warnings);
+  };
+  EXPECT_THAT(warnings(100), Contains(HasSubstr("remove the copies")));
+  EXPECT_THAT(warnings(10), testing::Not(Contains(HasSubstr("copies"))));
+}
+
 TEST(TrainingJob, RejectsUnusableData) {
   EXPECT_THAT([] { job_of({"x,y\n1.5,a\n2,a\n7,a\n4,a\n"}); },
               ThrowsMessage<Error>(HasSubstr("all 4 rows have the label 'a'")));

@@ -1,4 +1,4 @@
-// Declares rows of the engine's option table on a command line, and collects their values.
+// Declares rows of the pipeline's option table on a command line, and collects their values.
 #pragma once
 
 #include <string_view>

@@ -14,6 +14,7 @@
 #include "pipeline/encode/repeated_rows.h"
 #include "pipeline/encode/stored_shards.h"
 #include "pipeline/plan/head_recipe.h"
+#include "pipeline/plan/outliers.h"
 #include "pipeline/plan/plan_notes.h"
 #include "pipeline/plan/sample_weights.h"
 #include "pipeline/split/stage_runner.h"
@@ -45,6 +46,8 @@ struct Stripes {
     for (const Blob& output : outputs) {
       const EncodedPartition& partition = partitions.emplace_back(stage_result(output));
       unlabelled += partition.unlabelled;
+      outliers = {outliers.rows + partition.outliers.rows,
+                  (outliers.rows > 0 ? outliers : partition.outliers).first};
       for (const auto& [column, cells] : partition.invalid) {
         invalid.try_emplace(column, InvalidCells{0, cells.first}).first->second.rows += cells.rows;
       }
@@ -58,6 +61,7 @@ struct Stripes {
   std::map<std::uint32_t, std::vector<Part>> by_shard;
   std::uint64_t unlabelled = 0;
   std::map<std::string, InvalidCells> invalid;
+  InvalidCells outliers;
 };
 
 /// Returns slices of the `stripes`, which belong to `parts`, in the order of their ranks.
@@ -107,12 +111,14 @@ class Join {
       }
     }
     report_exact_counts(stripes);
+    report_outliers(stripes.outliers);
   }
 
   void add_validation_table(const Stripes& stripes) {
     for (const auto& [shard, parts] : stripes.by_shard) {
       validation_.push_back(join_shard(parts, {}));
     }
+    report_outliers(stripes.outliers);
     if (stripes.unlabelled > 0) {
       plan_.schema.warnings.push_back(
           {.code = "missing_labels",
@@ -138,8 +144,9 @@ class Join {
     if (plan_.join.reports_repeats) {
       RepeatedRows repeats = find_repeated_rows(training_, validation_);
       training().table.unrepeated_rows = std::move(repeats.unrepeated);
-      if (!repeats.note.message.empty()) {
-        plan_.schema.notes.push_back(std::move(repeats.note));
+      if (!repeats.diagnostic.message.empty()) {
+        (repeats.look_copied ? plan_.schema.warnings : plan_.schema.notes)
+            .push_back(std::move(repeats.diagnostic));
       }
     }
     std::ranges::transform(training_, std::back_inserter(plan_.specification.shards), &Blob::ref);
@@ -271,6 +278,22 @@ class Join {
             table::invalid_values_warning(column, cells->second.rows, cells->second.first);
       }
     }
+  }
+
+  void report_outliers(const InvalidCells& outliers) {
+    if (outliers.rows == 0) {
+      return;
+    }
+    std::uint64_t rows = outliers.rows;
+    for (const Blob& shard : validation_) {
+      rows += formats::view_shard(*shard.bytes).rows;
+    }
+    Diagnostics& warnings = plan_.schema.warnings;
+    std::erase_if(warnings,
+                  [](const Diagnostic& warning) { return warning.code == "validation_outliers"; });
+    warnings.push_back({.code = "validation_outliers",
+                        .message = outliers_message(outliers.rows, rows, outliers.first, true)});
+    training().table.outliers_removed = true;
   }
 
   /// Regression targets and embeddings are always standardized, and other features only on request.

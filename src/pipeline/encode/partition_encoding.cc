@@ -7,6 +7,7 @@
 #include "base/binary_codec.h"
 #include "base/formats/text.h"
 #include "base/stop.h"
+#include "pipeline/plan/outliers.h"
 #include "pipeline/plan/sample_weights.h"
 #include "table/date_text.h"
 #include "table/encode/input_cells.h"
@@ -40,6 +41,17 @@ void keep_slice(std::vector<T>& all, PartitionSlice slice) {
             all.begin() + static_cast<std::ptrdiff_t>(count * slice.slice / slice.slices));
 }
 
+/// Like table::parse_date_or_iso(), but never mixes local times with times that have a UTC offset.
+std::optional<double> parse_training_date(const std::string& text, const std::string& format) {
+  if (const std::optional<double> seconds = table::parse_date_seconds(text, format)) {
+    return seconds;
+  }
+  const std::optional<std::string> iso = table::matching_date_format(text, format);
+  return iso && table::has_utc_offset(*iso) == table::has_utc_offset(format)
+             ? table::parse_date_seconds(text, *iso)
+             : std::nullopt;
+}
+
 class PartitionEncoder {
  public:
   PartitionEncoder(table::Table rows, const EncodingRule& rule)
@@ -53,11 +65,12 @@ class PartitionEncoder {
     rows_ = signature_.labelled_rows(table_);
     BinaryWriter writer;
     writer.write(std::uint64_t{slice.slice == 0 ? table_.rows() - rows_.size() : 0});
+    InvalidCells outliers;
     if (rule_.placement.hashed) {
       remove_excluded_rows();
       places_ = rule_.placement.place_by_hash(
           table_, rows_, [&](std::uint32_t row) { return first_row + row; });
-      remove_validation_outliers();
+      outliers = remove_validation_outliers();
     } else {
       take_listed_rows(first_row);
     }
@@ -65,6 +78,7 @@ class PartitionEncoder {
     keep_slice(places_, slice);
     const std::map<std::string, InvalidCells> invalid = parse_remaining_text();
     writer.write(slice.slice == 0 ? invalid : decltype(invalid)());
+    writer.write(slice.slice == 0 ? outliers : InvalidCells());
     ml::Shard all = signature_.ground_truth(table_, rows_);
     check_classes(all);
     all.features =
@@ -120,7 +134,8 @@ class PartitionEncoder {
     }
   }
 
-  void remove_validation_outliers() {
+  InvalidCells remove_validation_outliers() {
+    InvalidCells outliers;
     for (const auto& [name, bounds] : rule_.inlier_bounds) {
       const table::Cells& cells = column(name).cells;
       std::size_t kept = 0;
@@ -130,11 +145,14 @@ class PartitionEncoder {
             (cell.number() >= bounds[0] && cell.number() <= bounds[1])) {
           rows_[kept] = rows_[n];
           places_[kept++] = places_[n];
+        } else if (++outliers.rows == 1) {
+          outliers.first = describe_cell_location(column(name), rows_[n]);
         }
       }
       rows_.resize(kept);
       places_.resize(kept);
     }
+    return outliers;
   }
 
   [[nodiscard]] bool is_validation(std::size_t n) const {
@@ -148,16 +166,18 @@ class PartitionEncoder {
     for (const table::EncodedColumn& known : signature_.encoder.columns()) {
       inputs[known.name] = std::get_if<table::NumericInput>(&known.input);
     }
-    const bool checks_numbers = rule_.placement.training_shards == 0;
+    const bool is_validation_table = rule_.placement.training_shards == 0;
     std::map<std::string, InvalidCells> invalid;
     for (table::Column& feature : table_.columns) {
       const table::NumericInput* const input = inputs[feature.name];
-      if (input == nullptr || (!checks_numbers && feature.texts.size() == 0)) {
+      if (input == nullptr || (!is_validation_table && feature.texts.size() == 0)) {
         continue;
       }
       std::vector<table::Cell> meanings(feature.texts.size());
       for (std::uint32_t n = 0; n < meanings.size() && !input->date_format.empty(); ++n) {
-        const auto seconds = table::parse_date_or_iso(feature.texts[n], input->date_format);
+        const auto seconds = is_validation_table
+                                 ? table::parse_date_or_iso(feature.texts[n], input->date_format)
+                                 : parse_training_date(feature.texts[n], input->date_format);
         meanings[n] = seconds ? table::Cell::of_number(*seconds) : table::Cell();
       }
       std::vector<table::Cell> cells(feature.cells.begin(), feature.cells.end());
@@ -165,7 +185,7 @@ class PartitionEncoder {
         const table::Cell cell = cells[row];
         if (cell.is_text()) {
           cells[row] = meanings[cell.text()];
-        } else if (checks_numbers && cell.is_number() && !input->can_encode(cell.number())) {
+        } else if (is_validation_table && cell.is_number() && !input->can_encode(cell.number())) {
           cells[row] = table::Cell();
         }
         if (cell.is_text() && cells[row].is_missing() && ++invalid[feature.name].rows == 1) {
@@ -278,6 +298,7 @@ EncodedPartition::EncodedPartition(std::string_view bytes) {
   const auto next_view = [&] { return reader.take(reader.next<std::uint64_t>()); };
   reader.read(unlabelled);
   reader.read(invalid);
+  reader.read(outliers);
   for (auto left = reader.next<std::uint64_t>(); left > 0; --left) {
     texts.push_back(next_view());
   }

@@ -6,7 +6,7 @@
 
 namespace gradmill::pipeline {
 
-/// The values of a numeric or date column that were treated as missing.
+/// Counts the rows that have unusable values.
 struct InvalidCells {
   std::uint64_t rows = 0;
   std::string first;  ///< A value and its location.
@@ -31,7 +31,8 @@ struct EncodedPartition {
   explicit EncodedPartition(std::string_view bytes);
 
   std::uint64_t unlabelled = 0;
-  std::map<std::string, InvalidCells> invalid;  ///< By column.
+  std::map<std::string, InvalidCells> invalid;  ///< Treated as missing, by column.
+  InvalidCells outliers;                        ///< Excluded; see EncodingRule::inlier_bounds.
   std::vector<std::string_view> texts;          ///< The distinct values of the embedded columns.
   std::map<std::uint32_t, Stripe> stripes;      ///< By Place::shard. None is empty.
 };

@@ -60,7 +60,7 @@ std::vector<std::uint64_t> first_hashes(std::span<const Blob> shards,
   return hashes;
 }
 
-/// Counts how often some rows occur, up to twice. A hash table with linear probing.
+/// Counts how often some rows occur, up to 255 times. A hash table with linear probing.
 class Occurrences {
  public:
   Occurrences(std::span<const std::uint64_t> hashes, Compared compared)
@@ -74,7 +74,8 @@ class Occurrences {
     for (const Blob& blob : shards) {
       const formats::ShardView shard = formats::view_shard(*blob.bytes);
       for (std::size_t row = 0; row < shard.rows; ++row) {
-        if (const std::size_t at = slot(hash_(shard, row)); keys_[at] != 0 && counts_[at] < 2) {
+        if (const std::size_t at = slot(hash_(shard, row));
+            keys_[at] != 0 && counts_[at] < UINT8_MAX) {
           ++counts_[at];
         }
       }
@@ -117,15 +118,26 @@ RepeatedRows find_repeated_rows(std::span<const Blob> training, std::span<const 
   if (10 * repeated < rows) {
     return {};
   }
+  // If rows repeat by chance, and hardly any is alone, most of them occur many times.
+  if (100 * repeated >= 99 * rows && 2 * occurrences.at_least(5, hashes).first < rows) {
+    return {
+        {.code = "duplicate_rows",
+         .message = "nearly every row has a few copies, so validation scores rows that the model "
+                    "was trained on; remove the copies, and train again"},
+        true};
+  }
+  constexpr std::size_t kScoredRowsMin = 20;
   std::vector<bool> is_unrepeated;
   for (const std::uint64_t hash : hashes) {
     is_unrepeated.push_back(occurrences.of(hash) == 1);
   }
   return {{.code = "repeated_rows",
            .message = fmt::format("{}% of the rows have the same features as another row, so the "
-                                  "validation score holds only if new rows repeat as often",
+                                  "validation score holds only if new rows repeat as often; remove "
+                                  "any accidental copies",
                                   100 * repeated / rows)},
-          repeated < rows ? encode_row_mask(is_unrepeated) : ""};
+          false,
+          rows - repeated >= kScoredRowsMin ? encode_row_mask(is_unrepeated) : ""};
 }
 
 LeakedRows find_leaked_rows(std::span<const Blob> training,

@@ -10,7 +10,8 @@
 namespace gradmill::pipeline {
 
 struct RepeatedRows {
-  Diagnostic note{};         ///< Without a message if few rows repeat. There is then no mask.
+  Diagnostic diagnostic{};   ///< Without a message if few rows repeat.
+  bool look_copied = false;  ///< Whether the table seems to be several copies of itself.
   std::string unrepeated{};  ///< See TableOrigin::unrepeated_rows.
 };
 

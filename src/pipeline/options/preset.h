@@ -1,5 +1,5 @@
 // Presets for round-based training. For other jobs, --preset selects a variant of the default
-// recipe in engine/plan/recipe.h.
+// recipe in pipeline/plan/recipe.h.
 #pragma once
 
 #include <cstdint>

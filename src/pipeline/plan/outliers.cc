@@ -80,12 +80,21 @@ bool overflows_in_validation(table::Cell target, const NumberSpan& span, const R
          std::abs(target.number() - span.least) >= kBeyondFloats * (span.largest - span.least);
 }
 
+}  // namespace
+
 std::string describe_cell_location(const table::Column& column, std::uint32_t row) {
   return "column " + formats::in_quotes(column.name) + " has " +
          column.format_cell(column.cells[row]) + " in " + column.row_name(row);
 }
 
-}  // namespace
+std::string outliers_message(std::uint64_t outliers,
+                             std::uint64_t rows,
+                             const std::string& example,
+                             bool are_excluded) {
+  return "validation rows far outside the training range: " + std::to_string(outliers) + " of " +
+         std::to_string(rows) + ", e.g. " + example +
+         (are_excluded ? "; these rows are excluded" : "; check that the units match");
+}
 
 std::string dominant_weight_warning(const table::Column& weights, const model::Rows& rows) {
   if (rows.size() < kMinRowsForOutliers) {
@@ -133,23 +142,25 @@ std::string exclude_validation_outliers(const table::Table& training,
   if (outliers.empty()) {
     return "";
   }
-  const std::string line =
-      "validation rows far outside the training range: " + std::to_string(outliers.size()) +
-      " of " + std::to_string(rows.size()) + ", e.g. " +
+  const std::size_t all = rows.size();
+  const std::string example =
       describe_cell_location(*outliers.begin()->second, outliers.begin()->first);
   if (4 * (outliers.size() - overflowing.size()) > rows.size()) {
-    return line + "; check that the units match";
+    return outliers_message(outliers.size(), all, example, false);
   }
   std::erase_if(rows, [&](std::uint32_t row) {
     return outliers.contains(row) && !overflowing.contains(row);
   });
-  return line + "; these rows are excluded";
+  return outliers_message(outliers.size(), all, example, true);
 }
 
 std::map<std::string, std::array<double, 2>> inlier_bounds(const table::Table& training,
                                                            const model::Rows& rows,
                                                            const table::Encoder& encoder) {
   std::map<std::string, std::array<double, 2>> bounds;
+  if (rows.size() < kMinRowsForOutliers) {
+    return bounds;
+  }
   for (const auto& [name, span] : checked_spans(training, rows, encoder)) {
     bounds[name] = span.bounds();
   }

@@ -14,6 +14,15 @@ namespace gradmill::pipeline {
 [[nodiscard]] std::string dominant_weight_warning(const table::Column& weights,
                                                   const model::Rows& rows);
 
+/// Returns a phrase such as "column 'x' has 999 in row 7".
+[[nodiscard]] std::string describe_cell_location(const table::Column& column, std::uint32_t row);
+
+/// Returns the warning about `outliers` among `rows` validation rows.
+[[nodiscard]] std::string outliers_message(std::uint64_t outliers,
+                                           std::uint64_t rows,
+                                           const std::string& example,
+                                           bool are_excluded);
+
 /// Excludes the validation outliers that would dominate a regression's squared error. Returns a
 /// warning that describes them, or an empty string if there are none.
 ///

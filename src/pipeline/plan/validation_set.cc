@@ -97,9 +97,10 @@ bool needs_imputation(const table::Table& table,
 /// Sorts the validation `rows` of `table` by their content, and returns their identity. Without
 /// any, that is the identity of the training rows.
 Digest identify_rows(const Planning& planning,
-                     const table::Table& table,
+                     const TableProfile& profile,
                      const table::Column* weights,
                      model::Rows& rows) {
+  const table::Table& table = profile.sample();
   std::vector<std::string> names = with_targets_last(planning.signature.encoder.header());
   if (weights != nullptr) {  // Metrics with different weights are not comparable.
     names.push_back(weights->name);
@@ -115,7 +116,18 @@ Digest identify_rows(const Planning& planning,
     std::ranges::sort(
         rows, {}, [&](std::uint32_t row) { return std::pair(used[row], whole[row]); });
   }
-  return sha256(ml::bytes_from<std::uint64_t>(hashes));
+  if (profile.has_all_labelled_rows()) {
+    return sha256(ml::bytes_from<std::uint64_t>(hashes));
+  }
+  // The sample depends on the order of the rows, which matters only if some are held out.
+  if (rows.empty() || planning.validation != nullptr) {
+    hashes.clear();
+  }
+  std::uint64_t& sum = hashes.emplace_back();
+  for (const auto& [file, hash] : profile.totals().file_hashes) {
+    sum += hash;
+  }
+  return sha256(ml::bytes_from<std::uint64_t>(hashes) + join_list(names));
 }
 
 /// Returns a rule without a placement. `weights` is null, or a column of the profile's sample.
@@ -145,23 +157,24 @@ void plan_validation(Planning& planning, Training training, TablePlan& plan) {
   model::Rows rows = is_separate ? labelled_validation_rows(planning) : training.held_out;
   const table::Column* const weights = find_validation_weights(table, planning.schema, rows);
   TableOrigin& origin = plan.specification.training().table;
+  bool excludes_outliers = false;
   if (signature.labels.empty()) {
     const std::size_t all = rows.size();
-    planning.warn(
-        profile.qualify({.code = "validation_outliers",
-                         .message = exclude_validation_outliers(planning.sample(),
-                                                                planning.rows,
-                                                                table,
-                                                                rows,
-                                                                signature.encoder,
-                                                                plan.specification.rounds())}));
+    const std::string message = exclude_validation_outliers(planning.sample(),
+                                                            planning.rows,
+                                                            table,
+                                                            rows,
+                                                            signature.encoder,
+                                                            plan.specification.rounds());
+    planning.warn(profile.qualify({.code = "validation_outliers", .message = message}));
     origin.outliers_removed = rows.size() < all;
+    excludes_outliers = message.empty() || origin.outliers_removed;
   }
   if (origin.encoder.empty() && needs_imputation(table, rows, signature)) {
     // Store the medians, or the model could not predict rows that its validation error includes.
     origin.encoder = signature.encoder.text();
   }
-  origin.validation_rows = identify_rows(planning, table, weights, rows);
+  origin.validation_rows = identify_rows(planning, profile, weights, rows);
 
   const std::optional<std::size_t> weight = planning.schema.weight;
   plan.training = encoding_rule(
@@ -173,7 +186,7 @@ void plan_validation(Planning& planning, Training training, TablePlan& plan) {
     plan.validation = encoding_rule(planning, profile, weights);
   }
   EncodingRule& rule = is_separate ? plan.validation : plan.training;
-  if (origin.outliers_removed) {
+  if (excludes_outliers && !rows.empty() && !profile.has_all_labelled_rows()) {
     rule.inlier_bounds = inlier_bounds(planning.sample(), planning.rows, signature.encoder);
   }
 

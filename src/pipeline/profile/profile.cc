@@ -18,6 +18,7 @@
 #include "model/label_index.h"
 #include "model/signature.h"
 #include "table/profile/column_roles.h"
+#include "table/profile/column_typing.h"
 #include "table/profile/diagnostics.h"
 #include "table/profile/row_order.h"
 #include "table/read/join_files.h"
@@ -67,6 +68,38 @@ bool is_whole_number(double number) {
          number == static_cast<double>(static_cast<std::int64_t>(number));
 }
 
+/// Returns the cells of a label or weight column, with quantities such as "5 kg" as numbers.
+table::Cells as_numbers(table::Column column) {
+  Diagnostics unused;
+  if (column.texts.size() > 0) {
+    if (const auto symbol = table::find_unit(column, table::count_values(column), unused)) {
+      table::parse_quantities(column, {*symbol});
+    }
+  }
+  return std::move(column.cells);
+}
+
+/// Returns the notation of a date or a quantity: its text with a mark for each number, which for
+/// the first two says whether it could be a month. Other strings have the empty notation.
+std::string notation_of(std::string_view text) {
+  constexpr std::size_t kBytesMax = 40;
+  const auto is_digit = [](char c) { return c >= '0' && c <= '9'; };
+  std::string notation;
+  std::size_t numbers = 0;
+  for (std::size_t at = 0; at < text.size() && text.size() <= kBytesMax;) {
+    if (!is_digit(text[at])) {
+      notation += text[at++];
+      continue;
+    }
+    int value = 0;
+    for (; at < text.size() && is_digit(text[at]); ++at) {
+      value = std::min(100, 10 * value + (text[at] - '0'));
+    }
+    notation += ++numbers <= 2 && value > 12 ? '9' : '0';
+  }
+  return numbers > 0 ? notation : "";
+}
+
 /// Adds witnesses to the drawn rows of a table. Those of a whole table are among those of its
 /// parts.
 class WitnessSearch {
@@ -82,16 +115,17 @@ class WitnessSearch {
     const std::size_t examples = std::clamp<std::size_t>(256 / rows.columns.size(), 2, 16);
     for (const table::Column& column : rows.columns) {
       add_kinds(column.cells, examples);
+      add_notations(column, 2 * examples);
     }
     const table::Schema special = special_columns(rows, options);
     for (const std::size_t target : special.targets) {
-      add_extremes(rows.columns[target].cells);
+      add_extremes(as_numbers(rows.columns[target]));
       if (options.task != table::Task::kRegression) {
         add_classes(rows.columns[target], options.task.has_value());
       }
     }
     if (special.weight) {
-      add_extremes(rows.columns[*special.weight].cells);
+      add_extremes(as_numbers(rows.columns[*special.weight]));
     }
   }
 
@@ -112,6 +146,23 @@ class WitnessSearch {
       if (of_kind.size() < examples && std::ranges::count(of_kind, cell) == 0) {
         of_kind.push_back(cell);
         add(row);
+      }
+    }
+  }
+
+  /// Finds the first strings with distinct notations, such as the date that settles the day's
+  /// place.
+  void add_notations(const table::Column& column, std::size_t examples) {
+    std::vector<bool> is_checked(column.texts.size());
+    std::set<std::string> seen;
+    for (std::size_t n = 0; n < order_.size() && !is_checked.empty() && seen.size() < examples;
+         ++n) {
+      if (const table::Cell cell = column.cells[order_[n]];
+          cell.is_text() && !is_checked[cell.text()]) {
+        is_checked[cell.text()] = true;
+        if (seen.insert(notation_of(column.texts[cell.text()])).second) {
+          add(order_[n]);
+        }
       }
     }
   }
@@ -191,17 +242,27 @@ Sample take_sample(const table::Table& all,
   return sample;
 }
 
-/// Returns the first label column, or null if the options name an unknown column.
-const table::Cells* first_labels(const table::Table& rows, const table::SchemaOptions& options) {
-  const std::vector<std::size_t> targets = special_columns(rows, options).targets;
-  return targets.empty() ? nullptr : &rows.columns[targets.front()].cells;
+/// Returns whether each row has a value in the first label column, and a weight other than zero.
+std::vector<bool> find_labelled(const table::Table& rows, const table::SchemaOptions& options) {
+  const table::Schema special = special_columns(rows, options);
+  std::vector<bool> is_labelled(rows.rows(), true);
+  const auto exclude = [&](const table::Cells& cells, table::Cell excluded) {
+    for (std::size_t row = 0; const table::Cell cell : cells) {
+      is_labelled[row] = is_labelled[row] && cell != excluded;
+      ++row;
+    }
+  };
+  if (!special.targets.empty()) {
+    exclude(rows.columns[special.targets.front()].cells, table::Cell());
+  }
+  if (special.weight) {
+    exclude(as_numbers(rows.columns[*special.weight]), table::Cell::of_number(0));
+  }
+  return is_labelled;
 }
 
 std::uint64_t count_labelled(const table::Table& rows, const table::SchemaOptions& options) {
-  const table::Cells* const labels = first_labels(rows, options);
-  const table::Cells others = labels == nullptr ? table::Cells() : labels->without_numbers();
-  return rows.rows() -
-         static_cast<std::uint64_t>(std::count(others.begin(), others.end(), table::Cell()));
+  return static_cast<std::uint64_t>(std::ranges::count(find_labelled(rows, options), true));
 }
 
 void add_totals(ColumnTotals& to, const ColumnTotals& part) {
@@ -279,11 +340,10 @@ void write_sample(const PartitionRows& rows,
                   TableTotals& totals,
                   BinaryWriter& writer) {
   const table::Table& all = rows.table;
-  const table::Cells* const labels = first_labels(all, columns);
+  const std::vector<bool> is_labelled = find_labelled(all, columns);
   Selection selection(all.rows());
   for (std::size_t row = 0; row < selection.size(); ++row) {
-    const double rate = labels != nullptr && (*labels)[row].is_missing() ? options.sample_rate
-                                                                         : options.labelled_rate;
+    const double rate = is_labelled[row] ? options.labelled_rate : options.sample_rate;
     if (static_cast<double>(ml::SplitMix64(first_row + row).next()) <= rate * 0x1p64) {
       selection[row] = Sampled::kDrawn;
     }
@@ -304,6 +364,16 @@ void write_sample(const PartitionRows& rows,
     }
     cells.uncounted = counts ? 0 : 1;
     writer.write(std::move(counts).value_or(""));
+  }
+  table::Schema special = special_columns(all, columns);
+  if (special.weight) {
+    special.targets.push_back(*special.weight);
+  }
+  for (const std::size_t position : special.targets) {
+    const ColumnTotals numbers = column_totals(as_numbers(all.columns[position]));
+    ColumnTotals& cells = totals.columns[all.columns[position].name];
+    std::tie(cells.minimum, cells.maximum, cells.sum) =
+        std::tie(numbers.minimum, numbers.maximum, numbers.sum);
   }
 }
 
@@ -356,7 +426,8 @@ std::string profile_partition(const PartitionRows& rows,
       add_column_decimals(totals.decimals, column);
     }
   }
-  if (options.files > 1) {
+  std::ranges::sort(names);  // Files may order their columns differently.
+  if (options.files > 1 || options.sample_rate < 1) {
     const std::vector<std::uint64_t> hashes = table::row_hashes(all, names);
     for (std::size_t row = 0; row < hashes.size(); ++row) {
       totals.file_hashes[rows.origins->rows[row].file] += hashes[row];
@@ -399,7 +470,7 @@ TableProfile::TableProfile(std::span<const std::string_view> profiles,
         counts_[column.name].push_back(reader.take(reader.next<std::uint64_t>()));
       }
     }
-    BinaryReader::require(positions_.size() == end && origins_->rows.size() == end);
+    BinaryReader::require(end > first && positions_.size() == end && origins_->rows.size() == end);
     for (std::uint64_t& position : std::span(positions_).subspan(first)) {
       position += first_row;
     }
@@ -570,7 +641,8 @@ void TableProfile::count_classes(table::Schema& schema) const {
       rows[*found] += frequency.rows;
     }
   }
-  const bool are_counted = std::reduce(rows.begin(), rows.end()) == totals_.labelled;
+  const bool are_counted = std::reduce(rows.begin(), rows.end()) ==
+                           totals_.rows - totals_.columns.at(schema.columns[target].name).missing;
   for (std::size_t n = 0; n < rows.size(); ++n) {
     schema.classes[n].rows = are_counted ? rows[n] : extrapolate(schema.classes[n].rows);
   }

@@ -8,7 +8,8 @@
 
 namespace gradmill::pipeline {
 
-/// Exact statistics of a column's cells as they were parsed.
+/// Exact statistics of a column's cells as they were parsed. For a label or a weight, the range and
+/// the sum include quantities with a unit.
 struct ColumnTotals {
   std::uint64_t missing = 0;
   std::uint64_t numbers = 0;
@@ -22,7 +23,7 @@ struct ColumnTotals {
 /// What is counted over all rows.
 struct TableTotals {
   std::uint64_t rows = 0;
-  std::uint64_t labelled = 0;  ///< The rows with a value in the first label column.
+  std::uint64_t labelled = 0;  ///< The rows with a value in the first label column, and a weight.
   std::map<std::string, ColumnTotals> columns;         ///< Empty if the sample has all rows.
   std::map<std::uint64_t, std::uint64_t> file_hashes;  ///< Sums of row hashes, by file index.
   FileDecimals decimals;
@@ -32,8 +33,8 @@ struct TableTotals {
 
 struct ProfileOptions {
   double sample_rate = 1;
-  double labelled_rate = 1;            ///< The rate for rows with a label; at least `sample_rate`.
-  std::uint64_t files = 1;             ///< Of the job. If there are several, their rows are hashed.
+  double labelled_rate = 1;  ///< The rate for rows with a label; at least `sample_rate`.
+  std::uint64_t files = 1;  ///< Of the job. The rows of several, or of a sampled table, are hashed.
   std::vector<std::string> counted{};  ///< Columns whose values are counted even if unique.
 
   friend bool operator==(const ProfileOptions&, const ProfileOptions&) = default;
@@ -58,8 +59,8 @@ auto as_tuple(MaybeConst<ProfileOptions> auto& options) {
 ///
 /// The sample of a small table is all its rows. That of a large table has random rows, and a few
 /// *witnesses* of what those may miss: each class, the extreme targets and weights, and each kind
-/// of cell in each column. Schema inference therefore sees a rare class or a late typo at every
-/// size.
+/// and notation of cell in each column. Schema inference therefore sees a rare class or a late typo
+/// at every size.
 class TableProfile {
  public:
   /// `profiles` must be in partition order and outlive this object. Throws Error(kInvalidInput) if

@@ -110,7 +110,6 @@ export function Quality({ model }: Props) {
           <p class="verdict">
             Accuracy: <b>{percent(accuracy)}</b>
           </p>
-          <Unrepeated model={model} />
           <FineTuning model={model} />
           {!model.leaderboard && !isWeighted && !!model.confusion?.counts.length && model.labels.length > 0 && (
             <Baseline model={model} />
@@ -147,6 +146,7 @@ export function Quality({ model }: Props) {
           <Residuals model={model} />
         </>
       )}
+      <Unrepeated model={model} />
       {model.confusion && model.labels.length > 0 && (
         <ConfusionMatrix labels={model.labels} counts={model.confusion.counts} />
       )}
