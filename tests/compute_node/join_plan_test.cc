@@ -91,6 +91,14 @@ TEST_F(PlanTest, PausesGrowFrom250MillisecondsToTwoSecondsWithOneLine) {
   EXPECT_EQ(reported_, std::vector<std::string>{"join_failed a:1"});
 }
 
+TEST_F(PlanTest, CountsAHeartbeatThatOvertakesTheResponse) {
+  ASSERT_EQ(announced(), 0U);
+  beat();
+  accept("a");
+  next();
+  EXPECT_EQ(reported_, std::vector<std::string>{"joined a:1"});
+}
+
 TEST_F(PlanTest, IsSilentWhileHeartbeatsCome) {
   ASSERT_EQ(announced(), 0U);
   accept("c");

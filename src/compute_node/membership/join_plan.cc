@@ -15,7 +15,7 @@ constexpr milliseconds kRefusedPause{30'000};
 constexpr int kQuietBeats = 3;
 constexpr milliseconds kQuietMin{3000};
 // How often to look for the first heartbeat after an acknowledgement.
-constexpr milliseconds kFirstHeartbeatPoll{250};
+constexpr milliseconds kFirstHeartbeatPoll{25};
 // A node that wakes up this late was suspended, so the silence is not logged.
 constexpr milliseconds kOversleep{1000};
 
@@ -34,12 +34,13 @@ JoinPlan::JoinPlan(std::vector<Address> coordinators, Address self)
 
 JoinPlan::Step JoinPlan::next(TimePoint now, TimePoint heard) {
   if (acknowledged_by_.empty()) {
+    announced_ = now;
     return now < next_attempt_ ? Step{.until = next_attempt_} : Step{.announce = current_};
   }
   const Coordinator& coordinator = coordinators_[current_];
   const TimePoint quiet_at = std::max(acknowledged_, heard) + quiet_after_;
   Step step;
-  if (heard > acknowledged_) {
+  if (heard > announced_) {  // The first heartbeat may overtake the response.
     step.news =
         log_once(Logged::kJoined,
                  {.event = "joined", .message = "receiving heartbeats from the coordinator"});

@@ -59,6 +59,7 @@ class JoinPlan {
   std::chrono::milliseconds backoff_;
   TimePoint next_attempt_{};
   std::string acknowledged_by_;
+  TimePoint announced_{};
   TimePoint acknowledged_{};
   std::chrono::milliseconds quiet_after_{};
 };
