@@ -76,7 +76,7 @@ MeasuredTask MeasuredJob::measure(TaskKey key, TaskInput input) {
                           shard->bytes};
   }
   task.seconds = cpu_seconds([&] {
-    task.run = runner_.run(key, input, {[&] { return shard; }, {}, {}}, {});
+    task.run = runner_.run(key, input, {[&] { return shard; }, {}}, {});
     if (Blob& output = task.run.result.output; output.ref.bytes > kInlineBytesMax) {
       output.ref.digest = sha256(*output.bytes);
     }
