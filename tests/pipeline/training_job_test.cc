@@ -12,6 +12,7 @@
 #include "base/error.h"
 #include "model/formats/shard_blob.h"
 #include "model/signature.h"
+#include "pipeline/embed/head_training.h"
 #include "pipeline/plan/learners.h"
 #include "pipeline/plan/recipe.h"
 #include "pipeline/plan/row_split.h"
@@ -132,6 +133,18 @@ TEST(TrainingJob, WarnsAboutADoubledTableButNotAboutALookupTable) {
   };
   EXPECT_THAT(warnings(100), Contains(HasSubstr("remove the copies")));
   EXPECT_THAT(warnings(10), testing::Not(Contains(HasSubstr("copies"))));
+}
+
+// A CNN has its labels and weights planned in this way.
+TEST(TrainingJob, PlansImagesWithoutABackbone) {
+  Manifest manifest = {.training_images = 8};
+  ItemEmbeddings items = {.width = 1};
+  for (int n = 0; n < 8; ++n) {
+    manifest.images.push_back({std::to_string(n), n % 2 == 0 ? "cat" : "dog", {}});
+    items.keys.push_back(sha256(std::to_string(n)));
+  }
+  const EncodedTable encoded = encode_image_table(manifest, parse_training_options({}), items);
+  EXPECT_THAT(encoded.plan.training.labels, testing::ElementsAre("cat", "dog"));
 }
 
 TEST(TrainingJob, RejectsUnusableData) {

@@ -108,8 +108,10 @@ void describe_table(const Planning& planning, const model::Rows& labelled, Train
       formats::numbered_labels(static_cast<std::uint32_t>(signature.labels.size()))) {
     origin.labels = signature.labels;
   }
-  origin.text_columns = signature.text_columns;
-  origin.backbone = planning.facts.backbone;
+  if (planning.facts.backbone) {
+    origin.backbone = planning.facts.backbone;
+    origin.text_columns = signature.text_columns;
+  }
   origin.suspects_leak = schema.suspects_leak;
   origin.split = planning.validation != nullptr ? "" : split_name(schema);
   model::TrainingProfile profile = model::TrainingProfile::fitted(
