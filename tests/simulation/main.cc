@@ -10,6 +10,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/error.h"
 #include "simulation/scenarios.h"
 
 namespace gradmill::simulation {
@@ -69,6 +70,9 @@ int run_search(const Search& search) {
       } else {
         run_fault_scenario(cluster);
       }
+    } catch (const Error& error) {  // The code under test has noticed a fault of its own.
+      fmt::print("invariant no_internal_error violated: {} (seed {})\n", error.what(), seed);
+      return 1;
     } catch (const std::exception& error) {
       fmt::print("{} (seed {})\n", error.what(), seed);
       return 1;
