@@ -20,6 +20,9 @@ option(GRADMILL_TESTS "Build the tests" OFF)
 option(GRADMILL_WERROR "Treat compiler warnings as errors" OFF)
 
 list(APPEND CMAKE_MODULE_PATH "${PROJECT_SOURCE_DIR}/cmake")
+# GoogleTest's package sets this preference too. Unless it precedes all packages, a later configuration changes the flags.
+set(THREADS_PREFER_PTHREAD_FLAG ON)
+
 include(GNUInstallDirs)
 include(Components)
 include(ModelFormats)
