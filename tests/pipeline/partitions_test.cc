@@ -439,9 +439,9 @@ TEST_F(Partitions, FindTheOneRowThatChangesTheMeaningOfAColumn) {
   EXPECT_THAT(codes(with_odd_row(mass, "90 lb")), Contains("mixed_units"));
   EXPECT_THAT(codes(with_odd_row(mass, "1000000000 kg"), {{"sample_weight", "v"}}),
               Contains("dominant_weight"));
-  const std::string amounts =
+  const std::string targets =
       csv("x,y", [](int n) { return fmt::format("{},{}.5 kg", std::sin(n), n); });
-  EXPECT_THAT(codes(amounts + ",18000000 kg\n"), Contains("totals_row"));
+  EXPECT_THAT(codes(targets + ",18000000 kg\n"), Contains("totals_row"));
 }
 
 TEST_F(Partitions, FindTheFewRowsThatHaveAWeight) {
