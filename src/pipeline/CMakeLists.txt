@@ -8,7 +8,7 @@ gradmill_sources(gradmill_pipeline_training
           predict/item_sharder.cc preparer.cc read/blob_files.cc read/data_set.cc read/idx_images.cc read/image_files.cc
           read/image_set.cc read/item_set.cc split/manifest.cc stored_prediction.cc submission.cc)
 gradmill_sources(gradmill_pipeline_partitions
-  SOURCES embed/item_embedding.cc encode/join.cc encode/partition_encoding.cc encode/repeated_rows.cc profile/profile.cc
+  SOURCES embed/item_embedding.cc encode/join.cc encode/partition_encoding.cc encode/repeated_rows.cc profile/partition_profile.cc profile/profile.cc profile/sample.cc
           split/partition.cc split/split.cc split/stage_runner.cc vision/cnn_job.cc vision/cnn_recipe.cc
           vision/image_decoding.cc workflow/partitioned_prediction.cc workflow/table_workflow.cc)
 gradmill_sources(gradmill_pipeline_prediction
