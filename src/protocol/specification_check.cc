@@ -27,9 +27,8 @@ void check_number_of(const std::vector<BlobRef>& shards, const std::string& kind
                 fmt::format("a job must have 1 to {} {} shards", kShardsMax, kind));
 }
 
-void check_plan(const EnsemblePlan& plan, const std::vector<BlobRef>& shards) {
+void check_fields(const EnsemblePlan& plan) {
   const ml::Portfolio& portfolio = plan.portfolio;
-  check_number_of(shards, "training");
   require_input(portfolio.growth_steps <= ml::kGrowthStepsMax, "there are too many growth steps");
   require_input(
       portfolio.listed() > 0 && portfolio.listed() <= ml::kListedCandidatesMax &&
@@ -51,19 +50,14 @@ void check_plan(const EnsemblePlan& plan, const std::vector<BlobRef>& shards) {
                   "all candidates must share their columns, folds and objective");
     require_input(portfolio.search == 0 || learner->variation(0, portfolio.candidates) != nullptr,
                   "a search requires candidates that can be varied");
-    require_input(shards.size() == 1 || learner->in_rounds() != nullptr,
-                  "a learner that cannot train in rounds needs exactly one training shard");
     parameters += learner->cost(1).parameters;
   }
   require_input(
       parameters * portfolio.members() <= ml::kParametersMax,
       fmt::format("the candidates have more than {} parameters in total", ml::kParametersMax));
-  if (!plan.validation.empty()) {
-    check_number_of(plan.validation, "validation");
-  }
 }
 
-void check_plan(const RoundsPlan& plan, const std::vector<BlobRef>& shards) {
+void check_fields(const RoundsPlan& plan) {
   check_config(plan.rule);
   check_server_rule(plan.server);
   require_input(plan.rule.members == 0, "training in rounds cannot have members");
@@ -73,19 +67,36 @@ void check_plan(const RoundsPlan& plan, const std::vector<BlobRef>& shards) {
                 "validate-every must be 1 to " + std::to_string(kRoundsMax));
   require_input(plan.early_stop <= kRoundsMax,
                 "early-stop must be at most " + std::to_string(kRoundsMax));
-  check_number_of(shards, "training");
-  check_number_of(plan.validation, "validation");
   require_input(!plan.initial_weights || plan.initial_weights->bytes == ml::weight_bytes(plan.rule),
                 "the size of the initial weights does not match the topology");
 }
 
 /// Its options and its manifest are checked when the job is admitted.
-void check_plan(const SourcePlan& plan, const std::vector<BlobRef>& /*shards*/) {
+void check_fields(const SourcePlan& plan) {
   require_input(plan.manifest.bytes > 0, "the job has no manifest");
 }
 
-void check_plan(const PredictionPlan& plan, const std::vector<BlobRef>& shards) {
-  check_prediction_plan(plan);
+void check_fields(const PredictionPlan& plan) { check_prediction_plan(plan); }
+
+void check_shards(const EnsemblePlan& plan, const std::vector<BlobRef>& shards) {
+  check_number_of(shards, "training");
+  for (const ml::LearnerPtr& learner : plan.portfolio.candidates) {
+    require_input(shards.size() == 1 || learner->in_rounds() != nullptr,
+                  "a learner that cannot train in rounds needs exactly one training shard");
+  }
+  if (!plan.validation.empty()) {
+    check_number_of(plan.validation, "validation");
+  }
+}
+
+void check_shards(const RoundsPlan& plan, const std::vector<BlobRef>& shards) {
+  check_number_of(shards, "training");
+  check_number_of(plan.validation, "validation");
+}
+
+void check_shards(const SourcePlan& /*plan*/, const std::vector<BlobRef>& /*shards*/) {}
+
+void check_shards(const PredictionPlan& /*plan*/, const std::vector<BlobRef>& shards) {
   require_input(!shards.empty() && shards.size() <= kShardsMax,
                 fmt::format("a prediction job must have 1 to {} shards", kShardsMax));
 }
@@ -155,8 +166,8 @@ std::uint32_t batch_rows_max(ElementType elements, const ServedModel& model) {
       kBatchRowsMax));
 }
 
-void check_specification(const JobSpecification& specification) {
-  std::visit([&](const auto& plan) { check_plan(plan, specification.shards); }, specification.plan);
+void check_plan(const JobSpecification& specification) {
+  std::visit([](const auto& plan) { check_fields(plan); }, specification.plan);
   if (specification.is_training()) {
     check_table(specification.training(), specification.learner()->problem());
     if (!std::ranges::all_of(specification.training().class_weights,
@@ -174,6 +185,12 @@ void check_specification(const JobSpecification& specification) {
     require_input(metric.tunes_decision || !plan.tunes_decision,
                   "the metric has no decision threshold");
   }
+}
+
+void check_specification(const JobSpecification& specification) {
+  check_plan(specification);
+  std::visit([&](const auto& plan) { check_shards(plan, specification.shards); },
+             specification.plan);
 }
 
 void check_job_id(const std::string& id) {

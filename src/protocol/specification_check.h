@@ -17,7 +17,10 @@ void check_prediction_plan(const PredictionPlan& plan);
 /// The largest number of rows that a batch may have.
 [[nodiscard]] std::uint32_t batch_rows_max(ElementType elements, const ServedModel& model);
 
-/// Like check_config(), for everything that can be checked without reading the blobs.
+/// Like check_config(), for a job that need not have its shards yet.
+void check_plan(const JobSpecification& specification);
+
+/// Like check_plan(), for everything that can be checked without reading the blobs.
 void check_specification(const JobSpecification& specification);
 
 /// Throws Error(kInvalidInput) for an invalid job id. `latest` and `all` are reserved.

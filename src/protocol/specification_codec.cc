@@ -119,7 +119,7 @@ void read_json(const nlohmann::json& source, JobSpecification& specification) {
     throw invalid_input("a job must have exactly one plan");
   }
   read_plan(source, specification);
-  check_specification(specification);
+  check_plan(specification);
 }
 
 nlohmann::json write_json(const std::shared_ptr<const JobSpecification>& specification) {
@@ -130,6 +130,7 @@ void read_json(const nlohmann::json& source,
                std::shared_ptr<const JobSpecification>& specification) {
   const auto parsed = std::make_shared<JobSpecification>();
   read_json(source, *parsed);
+  check_specification(*parsed);
   specification = parsed;
 }
 
@@ -137,8 +138,12 @@ std::string encode_specification(const JobSpecification& specification) {
   return encode_json(specification);
 }
 
+JobSpecification decode_plan(std::string_view text) { return decode_json<JobSpecification>(text); }
+
 JobSpecification decode_specification(std::string_view text) {
-  return decode_json<JobSpecification>(text);
+  JobSpecification specification = decode_plan(text);
+  check_specification(specification);
+  return specification;
 }
 
 Digest job_digest(JobSpecification specification) {

@@ -18,6 +18,8 @@ namespace gradmill {
 
 /// Parses untrusted text. Throws Error(kInvalidInput) unless it passes check_specification().
 [[nodiscard]] JobSpecification decode_specification(std::string_view text);
+/// Like decode_specification(), for a job that has no shards yet; see check_plan().
+[[nodiscard]] JobSpecification decode_plan(std::string_view text);
 
 /// Embed a specification in a larger document; see base/json_codec.h.
 [[nodiscard]] nlohmann::json write_json(

@@ -217,12 +217,10 @@ TablePlan plan_table(TableProfile& training,
 }
 
 std::string TablePlan::encode() const {
-  JobSpecification valid = specification;  // Decoding checks that there are shards.
-  valid.shards = valid.training().validation = {make_blob("placeholder").ref};
   BinaryWriter writer;
   writer.write(encode_binary(training));
   writer.write(encode_binary(validation));
-  writer.write(encode_specification(valid));
+  writer.write(encode_specification(specification));
   writer.write(table::encode_schema(schema));
   writer.write(join);
   writer.write(features);
@@ -235,10 +233,9 @@ TablePlan TablePlan::decode(std::string_view bytes) {
   TablePlan plan;
   plan.training = decode_binary<EncodingRule>(next());
   plan.validation = decode_binary<EncodingRule>(next());
-  plan.specification = decode_specification(next());
-  BinaryReader::require(plan.specification.is_training());
-  plan.specification.shards.clear();
-  plan.specification.training().validation.clear();
+  plan.specification = decode_plan(next());
+  BinaryReader::require(plan.specification.is_training() && plan.specification.shards.empty() &&
+                        plan.specification.training().validation.empty());
   plan.schema = table::decode_schema(next());
   reader.read(plan.join);
   reader.read(plan.features);
