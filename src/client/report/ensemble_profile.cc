@@ -39,13 +39,6 @@ JobProfile compute_ensemble_profile(const std::vector<wire::RoundReport>& fits) 
     profile.seconds += fit.seconds;  // The time since the previous fit's report.
     profile.aggregate += fit.aggregate;
     profile.validate += fit.validate;
-    profile.rounds.push_back({fit.round, fit.seconds, fit.aggregate, fit.validate, {}});
-    for (const auto& [address, total] : totals) {
-      NodeProfile& node = profile.rounds.back().nodes.emplace_back(NodeProfile{.node = address});
-      if (!fit.tasks.empty() && fit.tasks.front().node == address) {
-        add_fit(node, fit.tasks.front());
-      }
-    }
   }
   for (const auto& [address, total] : totals) {
     profile.nodes.push_back(total);
@@ -80,7 +73,7 @@ nlohmann::ordered_json ensemble_to_json(const std::string& job,
                                  {"parallelism", total.parallelism},
                                  {"aggregate", profile.aggregate},
                                  {"validate", profile.validate},
-                                 {"advice", advice_for_fits(profile.rounds.size())},
+                                 {"advice", advice_for_fits(fits.size())},
                                  {"nodes", nlohmann::ordered_json::array()},
                                  {"fits", nlohmann::ordered_json::array()}};
   for (const NodeProfile& node : profile.nodes) {
@@ -143,7 +136,7 @@ void write_ensemble_profile(std::ostream& to,
             total.transfer,
             profile.seconds,
             total.parallelism)
-     << advice_for_fits(profile.rounds.size()) << '\n'
+     << advice_for_fits(fits.size()) << '\n'
      << std::flush;
 }
 
