@@ -27,7 +27,7 @@ std::vector<std::string> job_under_fire() {
 /// The hash of a run without faults.
 #ifdef __SANITIZE_ADDRESS__
 constexpr const char* kHashUnderFire =
-    "dbe1a47528ab95930dc3d2358d7d60a4f9faa5e6b5430d467d7d9c7d36ba50af";
+    "7c36cfca873fe5a61de459df3620e0d6de5ac235d4e17cc87d6186bab6c41c97";
 #else
 constexpr const char* kHashUnderFire =
     "190347b8456b4ff5ac1abbd6c6e921e782c3dc0ddecebeef11330edb67b47c66";

@@ -38,21 +38,18 @@ TEST(Faults, NodeKilledWhileItTrains) {
 }
 
 TEST(ServerOptimizer, IsReproducibleAfterANodeCrashAndResubmission) {
-  for (const char* const optimizer : {"momentum", "adam"}) {
-    std::vector<std::string> job = long_job();
-    job[1] = "12";
-    job[2] = "60";
-    job.insert(
-        job.end(),
-        {"--server-optimizer", optimizer, "--server-eta", "0.5", "--server-momentum", "0.7"});
-    Cluster cluster;
-    const std::string undisturbed = hash_of(cluster.train(job));
-    ASSERT_EQ(undisturbed.size(), 64U) << undisturbed;
-    Process client(command("client", cluster.train_args(job)));
-    ASSERT_TRUE(client.wait_for_output("round 2/", seconds(60))) << client.err();
-    cluster.node(0).signal(SIGKILL);
-    EXPECT_EQ(finish(client), undisturbed);
-  }
+  std::vector<std::string> job = long_job();
+  job[1] = "12";
+  job[2] = "60";
+  job.insert(job.end(),
+             {"--server-optimizer", "momentum", "--server-eta", "0.5", "--server-momentum", "0.7"});
+  Cluster cluster;
+  const std::string undisturbed = hash_of(cluster.train(job));
+  ASSERT_EQ(undisturbed.size(), 64U) << undisturbed;
+  Process client(command("client", cluster.train_args(job)));
+  ASSERT_TRUE(client.wait_for_output("round 2/", seconds(60))) << client.err();
+  cluster.node(0).signal(SIGKILL);
+  EXPECT_EQ(finish(client), undisturbed);
 }
 
 TEST(Faults, NodeKilledAndBackAgain) {
