@@ -11,6 +11,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "base/memory_limit.h"
+
 namespace gradmill {
 namespace {
 
@@ -37,6 +39,21 @@ TEST(Processors, RespectTheTightestCgroupQuota) {
   std::ofstream(root / "cpu/old/cpu.cfs_quota_us") << "200000\n";
   std::ofstream(root / "cpu/old/cpu.cfs_period_us") << "100000\n";
   EXPECT_EQ(processor_quota(root, "/old"), 2);
+  std::filesystem::remove_all(root);
+}
+
+TEST(Memory, RespectsTheTightestCgroupLimit) {
+  const auto root =
+      std::filesystem::temp_directory_path() / ("gradmill-memory-" + std::to_string(::getpid()));
+  std::filesystem::create_directories(root / "a/b");
+  std::filesystem::create_directories(root / "memory/old");
+  std::ofstream(root / "a/b/memory.max") << "max\n";
+  EXPECT_EQ(memory_limit(root, "/a/b"), UINT64_MAX);
+  std::ofstream(root / "a/memory.max") << "3000\n";
+  std::ofstream(root / "memory.max") << "8000\n";
+  EXPECT_EQ(memory_limit(root, "/a/b"), 3000);
+  std::ofstream(root / "memory/old/memory.limit_in_bytes") << "2000\n";
+  EXPECT_EQ(memory_limit(root, "/old"), 2000);
   std::filesystem::remove_all(root);
 }
 
