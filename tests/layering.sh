@@ -17,19 +17,20 @@ declare -A allowed=(
   [blob]=""
   [worker]="base/formats"
 
-  [ml]="ml/ensemble ml/gradient ml/inputs ml/kernel ml/learners/cnn ml/learners/mlp ml/learners/trees ml/metrics
+  [ml]="ml/crosses ml/ensemble ml/gradient ml/inputs ml/kernel ml/learners/cnn ml/learners/mlp ml/learners/trees ml/metrics
         ml/numerics ml/training"
+  [ml/crosses]="ml ml/numerics"
   [ml/ensemble]="ml ml/gradient ml/inputs ml/metrics ml/numerics ml/threads ml/training"
   [ml/gradient]="ml ml/inputs ml/kernel ml/numerics ml/threads"
   [ml/inputs]="ml ml/kernel ml/numerics"
   [ml/kernel]="ml/numerics"
   [ml/learners/cnn]="ml ml/ensemble ml/learners/mlp ml/metrics ml/numerics ml/rounds ml/training"
   [ml/learners/mlp]="ml ml/ensemble ml/gradient ml/inputs ml/numerics ml/rounds ml/threads ml/training"
-  [ml/learners/trees]="ml ml/ensemble ml/inputs ml/metrics ml/numerics"
+  [ml/learners/trees]="ml ml/ensemble ml/inputs ml/metrics ml/numerics ml/rounds"
   [ml/metrics]="ml ml/numerics"
   [ml/network]="ml ml/gradient ml/kernel ml/metrics ml/numerics ml/threads ml/training"
   [ml/numerics]=""
-  [ml/rounds]="ml"
+  [ml/rounds]="ml ml/ensemble"
   [ml/threads]="ml/numerics"
   [ml/training]="ml ml/gradient ml/inputs ml/kernel ml/numerics ml/threads"
 
@@ -78,7 +79,7 @@ declare -A allowed=(
   [pipeline/split]="pipeline/read base/formats job/* ml/threads model protocol table/*"
   [pipeline/vision]="pipeline/embed pipeline/encode pipeline/options pipeline/plan pipeline/read pipeline/split
                      base/formats ml/learners/cnn model/formats model/pretrained protocol"
-  [pipeline/workflow]="pipeline pipeline/encode pipeline/evaluate pipeline/predict pipeline/split job/prediction
+  [pipeline/workflow]="ml/crosses pipeline pipeline/encode pipeline/evaluate pipeline/predict pipeline/split job/prediction
                        protocol table/*"
 
   [api]="api/local base/formats gradmill ml/* model model/evaluation model/exchange model/explanation model/formats

@@ -70,6 +70,8 @@ struct RunTaskRequest {
   16: list<common.BlobRef> attachments,  // Further input blobs.
   17: string stage,                  // For STAGE: its name. `shard` is then ignored.
   18: bool embeds_for_training,      // For EMBED: images are not cropped.
+  19: i32 fold,                      // For FIT and FIT_ROUND: the fold that is held out.
+  20: i32 shard_index,               // For FIT_ROUND: the position of `shard` in its job.
   13: optional common.BlobRef checkpoint,  // The checkpoint from which a fit resumes.
   14: optional binary checkpoint_data  // The checkpoint inline, if it is small.
 }

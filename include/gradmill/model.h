@@ -107,6 +107,9 @@ class Model {
   [[nodiscard]] std::map<std::string, double> metrics() const;
   /// Returns the candidates that training compared, without their times; see TrainResult.
   [[nodiscard]] Leaderboard leaderboard() const;
+  /// Returns the combinations of columns whose target statistics the model uses, such as
+  /// "origin × destination × departure (hour)".
+  [[nodiscard]] std::vector<std::string> crosses() const;
   /// Returns the warnings about the training data, such as suspected target leakage.
   [[nodiscard]] std::vector<Diagnostic> warnings() const;
   /// Returns the SHA-256 of the trained weights, in hexadecimal.

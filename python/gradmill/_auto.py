@@ -108,6 +108,8 @@ class AutoClassifier(ClassifierMixin, AutoEstimator):
         The score, weight and training time of each candidate. It prints as a table.
     metrics_ : dict of str to float
         The validation metrics, such as "accuracy" and "log_loss".
+    crosses_ : list of str
+        The combinations of columns whose target statistics the model uses.
     notes_ : list of Diagnostic
         The choices that `fit` made, such as which columns it ignored.
     warnings_ : list of Diagnostic
@@ -215,6 +217,8 @@ class AutoRegressor(MultiOutputMixin, RegressorMixin, AutoEstimator):
         The score, weight and training time of each candidate. It prints as a table.
     metrics_ : dict of str to float
         The validation metrics, such as "rmse", "mae" and "r2".
+    crosses_ : list of str
+        The combinations of columns whose target statistics the model uses.
     notes_ : list of Diagnostic
         The choices that `fit` made, such as which columns it ignored.
     warnings_ : list of Diagnostic

@@ -303,6 +303,7 @@ class AutoEstimator(BaseEstimator, ABC):
             del self.feature_names_in_
         self.metrics_ = model.metrics
         self.leaderboard_ = Leaderboard(model.leaderboard)
+        self.crosses_ = model.crosses
         self.parameters_sha256_ = model.parameters_sha256
         self.warnings_ = [in_python_terms(warning) for warning in model.warnings]
         self.notes_ = []

@@ -209,6 +209,9 @@ class Model:
     def leaderboard(self) -> Leaderboard: ...
 
     @property
+    def crosses(self) -> list[str]: ...
+
+    @property
     def warnings(self) -> list[Diagnostic]: ...
 
     @property

@@ -62,9 +62,7 @@ def test_the_default_gains_from_trees(machine):
     assert 0.85 < test.score.between(*model.predict_interval(test[FEATURES], 0.9)).mean() < 0.97
 
 
-@pytest.mark.parametrize(
-    "options", ["--preset fast", "--hidden 8", "--dropout 0", "--strategy rounds"]
-)
+@pytest.mark.parametrize("options", ["--preset fast", "--hidden 8", "--dropout 0"])
 def test_some_options_leave_only_networks(machine, options):
     machine.client(*write_table(machine, "active", rows=100), *options.split(), at="")
     assert b"nodes.value" not in (machine.directory / "m.safetensors").read_bytes()
@@ -97,8 +95,7 @@ def test_the_client_loads_xgboost_only_to_grow_trees(machine):
     ("options", "message"),
     [
         ("--learners forest", "is not 'mlp', 'trees' or 'mlp,trees'"),
-        ("--learners trees --rounds 3", "trees cannot train in rounds"),
-        ("--learners mlp,trees --strategy rounds", "trees cannot train in rounds"),
+        ("--learners trees --rounds 3", "trees cannot train in explicit rounds"),
         ("--learners trees --hidden 8", "applies only to networks"),
     ],
 )
@@ -123,8 +120,10 @@ def test_onnx_runtime_gives_the_same_predictions(machine, targets):
     np.testing.assert_allclose(session.run(None, feed)[0], expected, rtol=1e-4, atol=1e-5)
 
 
-def test_preemption_and_a_lost_node_change_nothing(machine):
+@pytest.mark.parametrize("strategy", ["ensemble", "rounds"])
+def test_preemption_and_a_lost_node_change_nothing(machine, strategy):
     train = [*write_table(machine, "score", rows=4000), "--learners", "trees", "--members", 8]
+    train += ["--strategy", strategy]
     expected = machine.client(*train, "--threads", 1, at="")["parameters_sha256"]
     machine.add_coordinator()
     for _ in range(2):

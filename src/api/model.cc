@@ -247,6 +247,8 @@ std::map<std::string, double> Model::metrics() const {
   return evaluation::stored_metrics(impl_->file);
 }
 
+std::vector<std::string> Model::crosses() const { return evaluation::stored_crosses(impl_->file); }
+
 Diagnostics Model::warnings() const {
   Diagnostics all;
   std::ranges::transform(
@@ -255,7 +257,7 @@ Diagnostics Model::warnings() const {
 }
 
 std::string Model::parameters_sha256() const {
-  return ml::parameters_digest(impl_->file.members).hex();
+  return formats::parameters_digest(impl_->file).hex();
 }
 
 Dataset Model::read(const std::string& path, const std::string& sheet) const {

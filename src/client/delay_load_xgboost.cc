@@ -48,14 +48,23 @@ void XGBoostVersion(int* major, int* minor, int* patch) {
   }
 }
 
-int XGDMatrixCreateFromMat_omp(const float* data,
-                               bst_ulong nrow,
-                               bst_ulong ncol,
-                               float missing,
-                               DMatrixHandle* out,
-                               int nthread) {
-  return call_original<XGDMatrixCreateFromMat_omp>(
-      __func__, data, nrow, ncol, missing, out, nthread);
+int XGProxyDMatrixCreate(DMatrixHandle* out) {
+  return call_original<XGProxyDMatrixCreate>(__func__, out);
+}
+
+int XGProxyDMatrixSetDataDense(DMatrixHandle handle, const char* c_interface_str) {
+  return call_original<XGProxyDMatrixSetDataDense>(__func__, handle, c_interface_str);
+}
+
+int XGQuantileDMatrixCreateFromCallback(DataIterHandle iter,
+                                        DMatrixHandle proxy,
+                                        DataIterHandle ref,
+                                        DataIterResetCallback* reset,
+                                        XGDMatrixCallbackNext* next,
+                                        const char* config,
+                                        DMatrixHandle* out) {
+  return call_original<XGQuantileDMatrixCreateFromCallback>(
+      __func__, iter, proxy, ref, reset, next, config, out);
 }
 
 int XGDMatrixFree(DMatrixHandle handle) { return call_original<XGDMatrixFree>(__func__, handle); }

@@ -10,6 +10,7 @@
 #include "model/evaluation/plots.h"
 #include "model/evaluation/trained_model.h"
 #include "model/explanation/importance.h"
+#include "model/formats/shard_blob.h"
 
 namespace gradmill::job {
 namespace {
@@ -65,17 +66,65 @@ evaluation::TrainedMembers evaluated_members(const JobSpecification& specificati
           selection};
 }
 
+/// Returns a shard with some of the rows that `fold` holds out, or nothing if there are none.
+std::string held_out_rows(std::string_view shard, std::uint32_t fold, std::uint32_t folds) {
+  constexpr std::size_t kRowsMax = 2000;
+  const formats::ShardView all = formats::view_shard(shard);
+  std::vector<std::uint32_t> rows;
+  for (std::uint32_t row = 0; row < all.blocks.size(); ++row) {
+    if (ml::is_held_out(static_cast<std::uint8_t>(all.blocks[row]), fold, folds)) {
+      rows.push_back(row);
+    }
+  }
+  std::vector<formats::ShardView> parts;
+  for (std::size_t n = 0; n < rows.size(); n += 1 + rows.size() / kRowsMax) {
+    parts.push_back(formats::slice_shard(all, rows[n], 1));
+  }
+  std::string bytes;
+  if (!parts.empty()) {
+    formats::concatenate_shards(parts, [&](std::string_view part) { bytes += part; });
+  }
+  return bytes;
+}
+
+/// Returns the first member of each weighted candidate. They all have equally many.
+std::vector<ml::WeightedMember> first_members(const evaluation::TrainedMembers& trained) {
+  const auto candidates = static_cast<std::size_t>(std::ranges::count_if(
+      trained.selection.candidates, [](const auto& result) { return result.weight > 0; }));
+  std::vector<ml::WeightedMember> first;
+  for (std::size_t n = 0; n < candidates; ++n) {
+    first.push_back(trained.members[n * trained.members.size() / candidates]);
+  }
+  return first;
+}
+
 /// Stores the importance of a table model's columns, from validation rows if the job has any.
 void store_importance(formats::ModelFile& file,
                       const JobSpecification& specification,
+                      const evaluation::TrainedMembers& trained,
                       const BlobLoader& load,
                       const std::stop_token& stop) {
+  // With this many rows, a candidate's members are so similar that one can stand for all.
+  constexpr std::uint32_t kRowsOfSimilarMembers = 5000;
   const std::vector<BlobRef>& validation = specification.training().validation;
   if (file.backbone || !file.metadata.contains("encoder")) {
     return;
   }
   const Blob shard = load((validation.empty() ? specification.shards : validation).front());
-  if (const auto importance = model::sampled_importance(file, *shard.bytes, stop)) {
+  formats::ModelFile measured = {file.problem, file.members, file.metadata, {}, file.crosses};
+  if (specification.ensemble() != nullptr && formats::view_shard(*shard.bytes).rows >= kRowsOfSimilarMembers) {
+    measured.members = first_members(trained);
+  }
+  std::string held_out;
+  if (validation.empty() && file.crosses != nullptr) {
+    // A row's own label is in the statistics of its cells, and would make their columns important.
+    const ml::Portfolio& portfolio = specification.ensemble()->portfolio;
+    const std::uint32_t fold = portfolio.is_temporal ? portfolio.folds() : 0;
+    measured.crosses = evaluation::trained_crosses(specification, file.members, load, fold);
+    held_out = held_out_rows(*shard.bytes, fold, portfolio.folds());
+  }
+  if (const auto importance =
+          model::sampled_importance(measured, held_out.empty() ? *shard.bytes : held_out, stop)) {
     file.metadata[evaluation::kImportanceKey] =
         evaluation::importance_text(*importance, !validation.empty());
   }
@@ -165,9 +214,10 @@ AssembledModel assemble_model(const TrainingOutputs& outputs,
                                        evaluated.decision};
   formats::ModelFile file = with_backbone(
       evaluation::trained_model(specification, outcome, trained), specification, results, load);
-  file.metadata["parameters_sha256"] = ml::parameters_digest(file.members).hex();
+  evaluation::add_crosses(specification, load, file);
+  file.metadata["parameters_sha256"] = formats::parameters_digest(file).hex();
   file.metadata[evaluation::kPlotsKey] = evaluated.plots;
-  store_importance(file, specification, load, stop);
+  store_importance(file, specification, trained, load, stop);
   AssembledModel model = {
       std::move(file), outcome.metrics, std::move(evaluated.confusions), evaluated.quality_warning};
   add_leaderboard(model, evaluated.leaderboard, outputs);
@@ -180,14 +230,13 @@ formats::ModelFile unevaluated_model(const TrainingOutputs& outputs, const BlobL
       evaluation::trained_members(*outputs.specification, results);
   evaluation::Outcome outcome = {outputs.job, outputs.round, outputs.validation_error()};
   outcome.decision = evaluation::trained_decision(*outputs.specification, trained, load);
-  return with_backbone(evaluation::trained_model(*outputs.specification, outcome, trained),
-                       *outputs.specification,
-                       results,
-                       load);
+  formats::ModelFile file = evaluation::trained_model(*outputs.specification, outcome, trained);
+  evaluation::add_crosses(*outputs.specification, load, file);
+  return with_backbone(std::move(file), *outputs.specification, results, load);
 }
 
 Commit model_commit(Summary summary, const AssembledModel& model, const Blob& file) {
-  summary.parameters = ml::parameters_digest(model.file.members);
+  summary.parameters = formats::parameters_digest(model.file);
   summary.metrics = model.metrics;
   summary.quality_warning = model.quality_warning;
   summary.leaderboard = model.leaderboard;

@@ -3,9 +3,13 @@
 #include <utility>
 
 #include "base/error.h"
+#include "base/json_codec.h"
+#include "base/mapped_file.h"
+#include "base/spilled_bytes.h"
 #include "base/stop.h"
 #include "job/stage.h"
 #include "job/task_output.h"
+#include "ml/crosses/cell_sums.h"
 #include "ml/ensemble/resumable_fit.h"
 #include "ml/learners/mlp/mlp_learner.h"
 #include "ml/rounds/fit_in_rounds.h"
@@ -50,9 +54,22 @@ std::string run_fit_round(const TaskInput& input,
                           const ml::FitControl& control) {
   const std::shared_ptr<const ml::FitInRounds> rounds = input.learner->in_rounds();
   require_input(rounds != nullptr, "the learner cannot train in rounds");
-  std::string output = rounds->run(shard, *input.weights.bytes, input.attachments, control);
+  std::string output = rounds->run(
+      {shard, input.shard_index, *shard.memo, input.attachments}, *input.weights.bytes, control);
   throw_if_stopped(control.stop);
   return output;
+}
+
+std::span<const Blob> cell_sums_of(const TaskInput& input) {
+  const bool has_any = input.learner != nullptr && input.learner->cross_inputs() > 0;
+  return std::span(input.attachments).first(has_any ? input.attachments.size() : 0);
+}
+
+std::uint64_t memo_bytes_of(const TaskInput& input, std::uint64_t rows) {
+  const auto rounds = input.operation == Operation::kFitRound && input.learner != nullptr
+                          ? input.learner->in_rounds()
+                          : nullptr;
+  return rounds == nullptr ? 0 : rounds->memo_bytes(rows, input.shard_index);
 }
 
 std::string run_inference(const TaskInput& input,
@@ -85,6 +102,22 @@ RunResult run_unless_cancelled(const std::function<std::string()>& compute) {
 
 }  // namespace
 
+std::string prepared_shard_key(const TaskInput& input) {
+  if (input.learner == nullptr) {
+    return ml::samples_key(*input.rule);
+  }
+  std::string key = input.learner->data_key();
+  const bool has_memo = memo_bytes_of(input, 1) > 0;
+  if (has_memo) {
+    key += encode_json(input.learner) + " shard " + std::to_string(input.shard_index);
+  }
+  for (const Blob& sums : cell_sums_of(input)) {
+    key += sums.ref.digest.hex();
+  }
+  return has_memo || !cell_sums_of(input).empty() ? key + " fold " + std::to_string(input.fold)
+                                                  : key;
+}
+
 std::shared_ptr<const PreparedShard> prepare_shard(const Blob& shard, const TaskInput& input) {
   const ml::LearnerPtr learner = input.learner != nullptr
                                      ? input.learner
@@ -92,8 +125,24 @@ std::shared_ptr<const PreparedShard> prepare_shard(const Blob& shard, const Task
   ml::BorrowedShard rows = formats::borrow_shard(*shard.bytes);
   rows.owner = shard.bytes;
   check_shard_matches({{}, rows.features, rows.classes, rows.target_count}, learner->problem());
-  return std::make_shared<const PreparedShard>(
-      PreparedShard{learner->prepare(rows), rows.features, rows.classes, rows.target_count});
+  std::size_t cross_bytes = 0;
+  if (!cell_sums_of(input).empty()) {
+    std::vector<std::string_view> sums;
+    for (const Blob& attachment : cell_sums_of(input)) {
+      sums.push_back(*attachment.bytes);
+    }
+    rows.cross_inputs = share_or_spill(ml::cross_fitted_inputs(sums, rows, input.fold));
+    cross_bytes = rows.cross_inputs->size();
+  }
+  PreparedShard prepared = {
+      learner->prepare(rows),
+      rows.features,
+      rows.classes,
+      rows.target_count,
+      static_cast<std::uint32_t>(cross_bytes / sizeof(float) / std::max(1U, rows.rows))};
+  prepared.bytes += memo_bytes_of(input, rows.rows) +
+                    (cross_bytes == 0 || is_file_backed(rows.cross_inputs) ? 0 : cross_bytes);
+  return std::make_shared<const PreparedShard>(std::move(prepared));
 }
 
 RunResult TaskRunner::run(TaskKey key,
@@ -120,6 +169,8 @@ RunResult TaskRunner::run(TaskKey key,
   const std::string_view weights = *input.weights.bytes;
   if (is_fit) {
     check_shard_matches(*shard, input.learner->problem());
+    require_input(input.learner->cross_inputs() <= shard->cross_inputs,
+                  "the fit lacks the target statistics that it needs");
     if (input.operation == Operation::kFitRound) {
       return run_unless_cancelled([&] { return run_fit_round(input, *shard, fit_control); });
     }

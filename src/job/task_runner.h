@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "ml/ensemble/fit_progress.h"
+#include "ml/rounds/fit_in_rounds.h"
 #include "ml/samples.h"
 #include "ml/training/trainer.h"
 #include "protocol/task.h"
@@ -21,11 +22,17 @@ namespace gradmill::job {
 /// A shard in the memory layout that a task needs.
 struct PreparedShard : ml::LearnerData {
   std::uint32_t features = 0;
-  std::uint32_t classes = 0;  ///< The largest label plus one; 0 for regression.
-  std::uint32_t targets = 0;  ///< Regression targets per row; 0 for classification.
+  std::uint32_t classes = 0;       ///< The largest label plus one; 0 for regression.
+  std::uint32_t targets = 0;       ///< Regression targets per row; 0 for classification.
+  std::uint32_t cross_inputs = 0;  ///< Per row.
+  std::shared_ptr<ml::ShardMemo> memo = std::make_shared<ml::ShardMemo>();
 };
 
-/// Decodes a shard for a fit or a round. Throws Error(kInvalidInput) if it is malformed.
+/// Training tasks with equal shards and equal keys can share the result of prepare_shard().
+[[nodiscard]] std::string prepared_shard_key(const TaskInput& input);
+
+/// Decodes a shard for a fit or a round, whose attachments must have bytes. Throws
+/// Error(kInvalidInput) if it is malformed.
 [[nodiscard]] std::shared_ptr<const PreparedShard> prepare_shard(const Blob& shard,
                                                                  const TaskInput& input);
 

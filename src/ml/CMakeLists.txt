@@ -54,7 +54,7 @@ gradmill_sources(gradmill_ml_training
           gradient/compact_kernel.cc gradient/dropout.cc gradient/eigen_kernel.cc gradient/forward_pass.cc
           gradient/gradient_kernel.cc gradient/nonzeros.cc gradient/panel_layout.cc inputs/compact_inputs.cc
           inputs/embedding_optimizer.cc inputs/input_expander.cc inputs/input_relevance.cc inputs/label_variance.cc
-          inputs/sample_blocks.cc inputs/sample_rows.cc inputs/target_statistics.cc kernel/kernels.cc
+          inputs/sample_blocks.cc inputs/sample_rows.cc kernel/kernels.cc
           learners/mlp/mlp_inference.cc link.cc numerics/exact_math.cc predictor.cc samples.cc threads/parallel.cc
           threads/team.cc topology.cc training/batch_trainer.cc training/compact_training.cc
           training/initial_parameters.cc training/input_scales.cc training/optimizer.cc training/row_order.cc
@@ -70,10 +70,12 @@ gradmill_sources(gradmill_ml_fits
           network/fit.cc network/packed_network.cc network/solver.cc network/validation_score.cc problem.cc
           standardization.cc training/server_optimizer.cc)
 gradmill_sources(gradmill_ml_trees
-  SOURCES learners/trees/boosting_loss.cc learners/trees/forest.cc learners/trees/tree_inputs.cc
+  SOURCES crosses/cell_list.cc crosses/cell_sums.cc crosses/cell_variance.cc crosses/cross.cc crosses/cross_search.cc
+          crosses/cross_tables.cc numerics/bin_thresholds.cc learners/trees/boosting_loss.cc learners/trees/forest.cc learners/trees/tree_inputs.cc
           learners/trees/tree_member.cc)
 gradmill_sources(gradmill_ml_boosting
-  SOURCES learners/trees/boosting.cc learners/trees/tree_grower.cc LINK ${GRADMILL_XGBOOST})
+  SOURCES learners/trees/boosting.cc learners/trees/shard_boosting.cc learners/trees/tree_grower.cc
+          learners/trees/tree_rounds.cc LINK ${GRADMILL_XGBOOST})
 target_link_libraries(gradmill_ml_boosting PRIVATE gradmill_openmp)
 gradmill_sources(gradmill_ml_learners
   SOURCES config_check.cc learner.cc learners/cnn/cnn_config.cc learners/cnn/cnn_fit.cc learners/cnn/cnn_learner.cc

@@ -52,7 +52,7 @@ void check_inputs(const TrainingConfig& rule) {
                 "the input layout does not match the topology");
   require_input(rule.inputs.empty() || rule.optimizer != Optimizer::kGd,
                 "an input layout cannot be used with optimizer gd");
-  require_input(rule.inputs.statistics_size() == 0 || rule.members > 0,
+  require_input(rule.inputs.statistics_size() + rule.inputs.cross_inputs == 0 || rule.members > 0,
                 "target statistics require an ensemble");
 }
 

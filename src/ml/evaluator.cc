@@ -139,8 +139,7 @@ class Evaluator::CompactNetwork final : public Network {
     std::vector<T> outputs(std::min(kMaxRowsPerPass, rows.rows()) * width_);
     for (std::size_t first = 0; first < rows.rows(); first += kMaxRowsPerPass) {
       const std::size_t count = std::min(kMaxRowsPerPass, rows.rows() - first);
-      kernel_.raw_outputs(
-          rows.compact_values() + first * rows.features(), count, block_.data(), outputs.data());
+      kernel_.raw_outputs(rows.compact().from(first), count, block_.data(), outputs.data());
       for (std::size_t k = 0; k < count; ++k) {
         evaluated[first + k] =
             evaluate_outputs<T>(output_, rows, first + k, {&outputs[k * width_], width_});

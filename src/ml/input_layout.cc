@@ -118,7 +118,7 @@ std::uint32_t InputLayout::row_width() const {
 }
 
 std::uint32_t InputLayout::dense_inputs() const {
-  return static_cast<std::uint32_t>(layout_totals(*this).input);
+  return static_cast<std::uint32_t>(layout_totals(*this).input + cross_inputs);
 }
 
 std::uint32_t InputLayout::embedding_rows() const {
@@ -132,6 +132,9 @@ std::string InputLayout::text() const {
     return {};
   }
   nlohmann::json json = {{"clip", clip}, {"statistics", statistics}};
+  if (cross_inputs > 0) {
+    json["cross_inputs"] = cross_inputs;
+  }
   for (const InputField& field : fields) {
     nlohmann::json entry;
     entry["encoding"] = kEncodingNames[static_cast<std::size_t>(field.encoding)];
@@ -158,6 +161,9 @@ InputLayout InputLayout::from_text(std::string_view text) {
     const nlohmann::json json = parse_json(text);
     layout.clip = parse_layout_float(json.at("clip"));
     layout.statistics = parse_layout_size(json.at("statistics"), kUnitsMax);
+    if (json.contains("cross_inputs")) {
+      layout.cross_inputs = parse_layout_size(json["cross_inputs"], kUnitsMax);
+    }
     for (const nlohmann::json& field : json.at("fields")) {
       layout.fields.push_back(parse_input_field(field));
     }
@@ -169,7 +175,7 @@ InputLayout InputLayout::from_text(std::string_view text) {
   require_of_layout(layout.fields.front().encoding != InputEncoding::kCode,
                     "a code must follow its number");
   const FieldOffsets totals = layout_totals(layout);
-  require_of_layout(totals.value <= kUnitsMax && totals.input <= kUnitsMax &&
+  require_of_layout(totals.value <= kUnitsMax && totals.input + layout.cross_inputs <= kUnitsMax &&
                         totals.embedding <= kVocabularyMax && totals.table <= kParametersMax,
                     "it is too large");
   return layout;

@@ -14,13 +14,15 @@ namespace gradmill::ml {
 /// value means unknown, and contributes nothing.
 enum class InputEncoding : std::uint8_t {
   kIgnored,
-  kDense,       ///< Values that are copied.
-  kNumber,      ///< A standardised number: its smoothly clipped value, then one input per bin.
-  kOneHot,      ///< An id: one input per category.
-  kEmbedding,   ///< An id: a learned vector is added to the first layer's pre-activations.
-  kStatistics,  ///< An id: InputLayout::statistics inputs from a table (target_statistics.h).
-  kCode,        ///< Like kStatistics, for the exact value of the preceding kNumber field.
-  kBag,         ///< (id, weight) pairs: a weighted sum of embeddings.
+  kDense,      ///< Values that are copied.
+  kNumber,     ///< A standardised number: its smoothly clipped value, then one input per bin.
+  kOneHot,     ///< An id: one input per category.
+  kEmbedding,  ///< An id: a learned vector is added to the first layer's pre-activations.
+  /// An id: InputLayout::statistics inputs from the member's own table. Only members of release 0.3
+  /// have such tables.
+  kStatistics,
+  kCode,  ///< Like kStatistics, for the exact value of the preceding kNumber field.
+  kBag,   ///< (id, weight) pairs: a weighted sum of embeddings.
 };
 
 /// Consecutive values of a compact row.
@@ -56,11 +58,26 @@ struct FieldOffsets {
   std::size_t table = 0;      ///< In the concatenated tables of statistics.
 };
 
+/// Compact rows and the target statistics of their crosses (ml/crosses/cross.h). Owns nothing.
+struct CompactRows {
+  const float* values = nullptr;  ///< [rows, width]
+  std::size_t width = 0;
+  const float* cross_inputs = nullptr;  ///< [rows, cross_width]
+  std::size_t cross_width = 0;
+
+  /// Returns the rows from `first` on.
+  [[nodiscard]] CompactRows from(std::size_t first) const {
+    return {values + first * width, width, cross_inputs + first * cross_width, cross_width};
+  }
+};
+
 /// One network's view of compact rows. Without fields, a row is the network's input as it is.
 struct InputLayout {
   std::vector<InputField> fields{};
   float clip = 3;                ///< A number z becomes z / sqrt(1 + (z / clip)^2).
   std::uint32_t statistics = 0;  ///< Inputs per kStatistics or kCode field.
+  /// This many of the first CompactRows::cross_inputs follow the dense inputs of the fields.
+  std::uint32_t cross_inputs = 0;
 
   [[nodiscard]] bool empty() const { return fields.empty(); }
   [[nodiscard]] std::uint32_t row_width() const;
@@ -72,7 +89,7 @@ struct InputLayout {
 
   /// Returns the number of dense inputs that `field` expands to.
   [[nodiscard]] std::uint32_t inputs_of(const InputField& field) const;
-  /// Returns the position of each field, followed by the totals.
+  /// Returns the position of each field, followed by that of the cross inputs.
   [[nodiscard]] std::vector<FieldOffsets> offsets() const;
 
   /// Returns canonical JSON, or an empty string if there are no fields.

@@ -81,6 +81,8 @@ class Learner {
   /// Returns an object with the few values that tell candidates apart in a table.
   [[nodiscard]] virtual nlohmann::ordered_json summary() const = 0;
   [[nodiscard]] virtual FitCost cost(std::uint64_t rows) const = 0;
+  /// Returns how many of BorrowedShard::cross_inputs it uses.
+  [[nodiscard]] virtual std::uint32_t cross_inputs() const { return 0; }
 
   /// Converts a shard that matches problem().
   [[nodiscard]] virtual LearnerData prepare(const BorrowedShard& shard) const = 0;

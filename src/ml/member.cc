@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <mutex>
 
+#include "ml/crosses/cross_tables.h"
 #include "ml/learners/mlp/mlp_member.h"
 #include "ml/learners/trees/tree_member.h"
 
@@ -34,6 +35,7 @@ void MemberBatch::reset(const RowsView& rows) {
   rows_ = rows;
   ++sequence_;
   floats_.clear();
+  cross_inputs_.clear();
 }
 
 const float* MemberBatch::floats() {
@@ -47,14 +49,23 @@ const float* MemberBatch::floats() {
   return floats_.data();
 }
 
-std::uint64_t parameters_size(std::span<const WeightedMember> members) {
-  std::uint64_t bytes = 0;
-  for (const WeightedMember& weighted : members) {
-    for (const Tensor& tensor : weighted.member->tensors()) {
-      bytes += tensor.bytes();
-    }
+CompactRows MemberBatch::compact() {
+  if (crosses_ == nullptr) {
+    return {floats(), rows_.features};
   }
-  return bytes;
+  if (cross_inputs_.empty()) {
+    cross_inputs_.resize(rows_.rows * crosses_->inputs());
+    crosses_->look_up(floats(), rows_.rows, rows_.features, cross_inputs_.data());
+  }
+  return {floats(), rows_.features, cross_inputs_.data(), crosses_->inputs()};
+}
+
+std::uint32_t cross_inputs_of(std::span<const WeightedMember> members) {
+  std::uint32_t inputs = 0;
+  for (const WeightedMember& weighted : members) {
+    inputs = std::max(inputs, weighted.member->cross_inputs());
+  }
+  return inputs;
 }
 
 double total_weight(std::span<const WeightedMember> members) {

@@ -13,11 +13,13 @@
 #include <variant>
 #include <vector>
 
-#include "base/digest.h"
+#include "ml/input_layout.h"
 #include "ml/problem.h"
 #include "ml/tensor.h"
 
 namespace gradmill::ml {
+
+struct CrossTables;
 
 /// A non-owning view of unstandardised features: row-major [rows, features], as bytes or floats.
 struct RowsView {
@@ -35,8 +37,9 @@ class MemberBatch {
  public:
   static constexpr std::size_t kRowsMax = 1024;
 
-  /// `problem` must outlive this object.
-  explicit MemberBatch(const Problem& problem) : problem_(problem) {}
+  /// The arguments must outlive this object. `crosses` may be null.
+  explicit MemberBatch(const Problem& problem, const CrossTables* crosses = nullptr)
+      : problem_(problem), crosses_(crosses) {}
 
   /// Starts the next batch, which has at most kRowsMax rows.
   void reset(const RowsView& rows);
@@ -45,6 +48,8 @@ class MemberBatch {
   [[nodiscard]] const RowsView& rows() const { return rows_; }
   /// Returns the rows as floats, [rows, row_width], which stay valid until reset().
   [[nodiscard]] const float* floats();
+  /// Like floats(), with the inputs of the model's crosses.
+  [[nodiscard]] CompactRows compact();
   /// Counts the batches from 1, so that members can compute a shared input once per batch.
   [[nodiscard]] std::uint64_t sequence() const { return sequence_; }
 
@@ -60,9 +65,11 @@ class MemberBatch {
 
  private:
   const Problem& problem_;
+  const CrossTables* crosses_;
   RowsView rows_;
   std::uint64_t sequence_ = 0;
   std::vector<float> floats_;
+  std::vector<float> cross_inputs_;
   std::map<std::type_index, std::shared_ptr<void>> workspaces_;
 };
 
@@ -109,9 +116,11 @@ class Member {
   [[nodiscard]] virtual MemberDescription description() const = 0;
 
   /// Returns views of the parameters, in the order in which they are stored and hashed. The names
-  /// `mean`, `std`, `metadata` and `backbone.*` are reserved.
+  /// `mean`, `std`, `metadata`, `crosses.*` and `backbone.*` are reserved.
   [[nodiscard]] virtual std::vector<Tensor> tensors() const = 0;
   [[nodiscard]] virtual MemberSettings settings() const { return {}; }
+  /// Returns how many inputs it needs from the model's crosses; see InputLayout::cross_inputs.
+  [[nodiscard]] virtual std::uint32_t cross_inputs() const { return 0; }
 
   /// Converts the member for inference. The result may outlive the member and `problem`.
   [[nodiscard]] virtual std::unique_ptr<const PreparedMember> prepare(
@@ -127,20 +136,8 @@ struct WeightedMember {
 
 [[nodiscard]] double total_weight(std::span<const WeightedMember> members);
 
-/// Returns `parameters_sha256`: the SHA-256 of all members' tensors, in order. It is inline so that
-/// this library links without OpenSSL, as in the cross-compiled kernel tests.
-[[nodiscard]] inline Digest parameters_digest(std::span<const WeightedMember> members) {
-  Sha256 hash;
-  for (const WeightedMember& weighted : members) {
-    for (const Tensor& tensor : weighted.member->tensors()) {
-      hash.add(tensor.data);
-    }
-  }
-  return hash.finish();
-}
-
-/// Returns the total size of the members' tensors in bytes.
-[[nodiscard]] std::uint64_t parameters_size(std::span<const WeightedMember> members);
+/// Returns the largest Member::cross_inputs().
+[[nodiscard]] std::uint32_t cross_inputs_of(std::span<const WeightedMember> members);
 
 /// The members of a model that have the same learner and description.
 struct MemberGroup {

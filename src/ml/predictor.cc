@@ -6,12 +6,17 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/error.h"
 
 namespace gradmill::ml {
 
-PreparedModel::PreparedModel(Problem problem, std::span<const WeightedMember> members)
-    : problem_(std::move(problem)) {
+PreparedModel::PreparedModel(Problem problem,
+                             std::span<const WeightedMember> members,
+                             CrossTablesPtr crosses)
+    : problem_(std::move(problem)), crosses_(std::move(crosses)) {
   GRADMILL_CHECK(!members.empty());
+  require_input(cross_inputs_of(members) <= (crosses_ == nullptr ? 0 : crosses_->inputs()),
+                "the model lacks the crosses that its members need");
   const double total = total_weight(members);
   for (const auto& [member, weight] : members) {
     terms_.push_back({member->prepare(problem_), total / weight});
@@ -23,14 +28,20 @@ std::size_t PreparedModel::bytes() const {
   for (const Term& term : terms_) {
     total += term.member->bytes();
   }
+  for (const Tensor& tensor : crosses_ == nullptr ? std::vector<Tensor>() : crosses_->tensors()) {
+    total += tensor.bytes();
+  }
   return total;
 }
 
 Predictor::Predictor(std::shared_ptr<const PreparedModel> model)
-    : model_(std::move(model)), batch_(model_->problem()) {}
+    : model_(std::move(model)), batch_(model_->problem(), model_->crosses_.get()) {}
 
-Predictor::Predictor(Problem problem, std::span<const WeightedMember> members)
-    : Predictor(std::make_shared<const PreparedModel>(std::move(problem), members)) {}
+Predictor::Predictor(Problem problem,
+                     std::span<const WeightedMember> members,
+                     CrossTablesPtr crosses)
+    : Predictor(
+          std::make_shared<const PreparedModel>(std::move(problem), members, std::move(crosses))) {}
 
 void Predictor::predict(const RowsView& rows, std::uint16_t* classes, float* probabilities) {
   GRADMILL_CHECK(rows.features == model_->problem().row_width);

@@ -7,6 +7,7 @@
 #include <span>
 #include <vector>
 
+#include "ml/crosses/cross_tables.h"
 #include "ml/member.h"
 #include "ml/problem.h"
 
@@ -15,8 +16,11 @@ namespace gradmill::ml {
 /// A model converted for inference. Immutable, so threads may share it.
 class PreparedModel {
  public:
-  /// `members` must not be empty, and must solve `problem`. They are not retained.
-  PreparedModel(Problem problem, std::span<const WeightedMember> members);
+  /// `members` must not be empty, and must solve `problem`. They are not retained. Throws
+  /// Error(kInvalidInput) if they need more inputs than `crosses` has.
+  PreparedModel(Problem problem,
+                std::span<const WeightedMember> members,
+                CrossTablesPtr crosses = nullptr);
 
   [[nodiscard]] const Problem& problem() const { return problem_; }
   /// Returns the approximate memory use in bytes.
@@ -30,6 +34,7 @@ class PreparedModel {
   };
 
   Problem problem_;
+  CrossTablesPtr crosses_;
   std::vector<Term> terms_;
 };
 
@@ -38,7 +43,9 @@ class PreparedModel {
 class Predictor {
  public:
   explicit Predictor(std::shared_ptr<const PreparedModel> model);
-  Predictor(Problem problem, std::span<const WeightedMember> members);
+  Predictor(Problem problem,
+            std::span<const WeightedMember> members,
+            CrossTablesPtr crosses = nullptr);
   Predictor(const Predictor&) = delete;
   Predictor& operator=(const Predictor&) = delete;
 

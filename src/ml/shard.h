@@ -69,6 +69,14 @@ struct BorrowedShard {
   std::vector<float> weights;
   std::vector<std::uint8_t> blocks{};
   SharedBytes owner{};  ///< If set, keeps `values` alive, so that training need not copy them.
+  SharedBytes cross_inputs{};  ///< Floats, [rows, inputs], or null; see cross_fitted_inputs().
 };
+
+/// Returns whether a fit with this FitSpec::fold holds out the rows of `block`.
+[[nodiscard]] constexpr bool is_held_out(std::uint32_t block,
+                                         std::uint32_t fold,
+                                         std::uint32_t folds) {
+  return fold < folds ? block % folds == fold : block >= 2 * folds;
+}
 
 }  // namespace gradmill::ml

@@ -8,11 +8,13 @@
 
 namespace gradmill::ml {
 
-enum class TensorType : std::uint8_t { kFloat, kDouble, kInt32, kByte };
+enum class TensorType : std::uint8_t { kFloat, kDouble, kInt32, kByte, kInt64 };
 
 /// Returns the size of one element in bytes.
 [[nodiscard]] constexpr std::uint32_t element_bytes(TensorType type) {
-  return type == TensorType::kByte ? 1 : type == TensorType::kDouble ? 8 : 4;
+  return type == TensorType::kByte                                   ? 1
+         : type == TensorType::kDouble || type == TensorType::kInt64 ? 8
+                                                                     : 4;
 }
 
 /// A non-owning view of a named array.

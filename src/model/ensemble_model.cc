@@ -119,11 +119,12 @@ class EnsembleModel final : public TabularModel {
         served_layout_(served_layout(
             file.problem, file.members.size(), file.backbone || file.metadata.contains("encoder"))),
         layout_(served_layout_),
-        prepared_(std::make_shared<const ml::PreparedModel>(file.problem, file.members)),
+        prepared_(
+            std::make_shared<const ml::PreparedModel>(file.problem, file.members, file.crosses)),
         difficulty_(evaluation::Difficulty::of(file)) {
     if (difficulty_) {
       prepared_difficulty_ = std::make_shared<const ml::PreparedModel>(
-          difficulty_->network.problem, difficulty_->network.members);
+          difficulty_->network.problem, difficulty_->network.members, difficulty_->network.crosses);
       layout_.has_scales = served_layout_.has_scales = true;
     }
     if (probabilities == Probabilities::kAll) {

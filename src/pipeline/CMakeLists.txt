@@ -1,6 +1,6 @@
 gradmill_sources(gradmill_pipeline_training
   SOURCES embed/backbone_source.cc embed/embedding_cache.cc embed/head_training.cc encode/stored_shards.cc
-          plan/budget.cc plan/candidates.cc plan/count_weights.cc plan/ensemble_plan.cc plan/folds.cc
+          plan/budget.cc plan/candidates.cc plan/count_weights.cc plan/cross_keys.cc plan/cross_plan.cc plan/hidden_subjects.cc plan/ensemble_plan.cc plan/folds.cc
           plan/head_recipe.cc plan/held_out_folds.cc plan/learners.cc plan/metric_choice.cc plan/outliers.cc
           plan/plan_notes.cc plan/recipe.cc plan/rounds_plan.cc plan/row_placement.cc plan/row_split.cc
           plan/sample_weights.cc plan/split_suggestions.cc plan/split_warnings.cc plan/table_columns.cc
@@ -10,7 +10,7 @@ gradmill_sources(gradmill_pipeline_training
 gradmill_sources(gradmill_pipeline_partitions
   SOURCES embed/item_embedding.cc encode/join.cc encode/partition_encoding.cc encode/repeated_rows.cc profile/partition_profile.cc profile/profile.cc profile/sample.cc
           split/partition.cc split/split.cc split/stage_runner.cc vision/cnn_job.cc vision/cnn_recipe.cc
-          vision/image_decoding.cc workflow/partitioned_prediction.cc workflow/table_workflow.cc)
+          vision/image_decoding.cc workflow/cross_stages.cc workflow/partitioned_prediction.cc workflow/table_workflow.cc)
 gradmill_sources(gradmill_pipeline_prediction
   SOURCES evaluate/bootstrap.cc evaluate/comparison.cc evaluate/evaluation.cc evaluate/promotion.cc evaluate/report.cc
           predict/class_decision.cc predict/output_columns.cc predict/prediction_input.cc predict/prediction_json.cc

@@ -43,6 +43,9 @@ std::vector<BlobRef> JobSpecification::blobs() const {
                         add({job.row_details, job.source});
                       }},
              plan);
+  if (const EnsemblePlan* const job = ensemble()) {
+    all.insert(all.end(), job->cell_sums.begin(), job->cell_sums.end());
+  }
   std::set<BlobRef> seen;
   std::erase_if(all, [&](const BlobRef& blob) { return !seen.insert(blob).second; });
   return all;

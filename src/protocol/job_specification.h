@@ -100,6 +100,10 @@ struct EnsemblePlan : TrainingPlan {
   ml::Portfolio portfolio{};
   /// If not empty, the fits run PyTorch, and only on nodes with this NodeHello::finetune_runtime.
   std::string runtime{};
+  /// The results of ml::merge_cells(), if a candidate uses target statistics.
+  std::vector<BlobRef> cell_sums{};
+  /// Describes each of their crosses to users. The text is empty for a single column.
+  std::vector<std::string> cross_names{};
 };
 
 /// A job as submitted. Immutable.

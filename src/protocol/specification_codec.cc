@@ -66,6 +66,8 @@ void visit_fields(MaybeConst<EnsemblePlan> auto& plan, const auto& field) {
   field("selection_metric", plan.portfolio.goal.metric);
   field("selection_class", plan.portfolio.goal.positive_class);
   field("spans_magnitudes", plan.portfolio.goal.spans_magnitudes);
+  field("cell_sums", plan.cell_sums);
+  field("cross_names", plan.cross_names);
   field("runtime", plan.runtime);
 }
 

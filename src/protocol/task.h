@@ -61,11 +61,14 @@ struct TaskInput {
   std::optional<Blob> checkpoint{};  ///< Where a fit resumes.
   std::optional<RawRows> batch{};    ///< The rows for kPredict: a view into `batch_owner`.
   SharedBytes batch_owner{};
-  /// Further inputs, except for inference. A node receives only those that it has not cached.
+  /// Further inputs: those of a stage or a round, or else the EnsemblePlan::cell_sums of a fit that
+  /// has cross inputs. A node receives only those that it has not cached.
   std::vector<Blob> attachments{};
   std::string stage{};  ///< For kStage.
   /// Makes kEmbed use ImageFit::kWhole, and fail if memory runs out.
   bool embeds_for_training = false;
+  std::uint32_t fold = 0;         ///< For kFit and kFitRound: the ml::FitSpec::fold.
+  std::uint32_t shard_index = 0;  ///< For kFitRound.
 
   [[nodiscard]] bool is_inference() const {
     return operation == Operation::kPredict || operation == Operation::kEmbed;

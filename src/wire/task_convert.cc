@@ -164,6 +164,8 @@ RunTaskRequest to_wire(const TaskRequest& request) {
     to.attachments.push_back(to_wire(attachment.ref));
   }
   to.stage = input.stage;
+  to.fold = static_cast<std::int32_t>(input.fold);
+  to.shard_index = static_cast<std::int32_t>(input.shard_index);
   to.embeds_for_training = input.embeds_for_training;
   to.weights = to_wire(input.weights.ref);
   to.__isset.weights_data = write_inline(input.weights, to.weights_data);
@@ -204,6 +206,8 @@ TaskRequest request_from(const RunTaskRequest& request, const Blob& uploaded) {
   if (input.operation == gradmill::Operation::kFit ||
       input.operation == gradmill::Operation::kFitRound) {
     input.learner = decode_json<ml::LearnerPtr>(request.learner);
+    input.fold = unsigned_from<std::uint32_t>(request.fold, "the fold");
+    input.shard_index = unsigned_from<std::uint32_t>(request.shard_index, "the index of the shard");
   } else if (input.operation == gradmill::Operation::kTrainShard) {
     input.rule = std::make_shared<const ml::TrainingConfig>(rule_from(request.rule));
   }

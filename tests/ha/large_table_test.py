@@ -26,7 +26,7 @@ class LargeTable(unittest.TestCase):
                 table.write(f"{x},s{shop},{x // 2000 % 2 * (shop % 2)}\n")
         job = ["train", self.table, "--strategy", "rounds", "--epochs", 1, "--hidden", 16]
         local = self.cluster.run("gradmill", *job, "--format", "json")
-        self.assertIn("in rounds over 4 shards", local.stderr)
+        self.assertIn("in rounds over 16 shards", local.stderr)
         result = self.cluster.client(*job)
         self.assertEqual(result["parameters_sha256"], json.loads(local.stdout)["parameters_sha256"])
         self.assertLess(result["validation_error"], 0.06)  # Either column alone gives 0.25.

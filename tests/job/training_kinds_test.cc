@@ -205,9 +205,8 @@ TEST_F(Ensembles, MembersJoinInOrderAndAreNotTrainedAgainAfterARestart) {
   finish_fit(0);
   settle();
   EXPECT_TRUE(outcome.value().succeeded);
-  EXPECT_EQ(
-      ml::parameters_digest(unevaluated_model({"", definition, durable, reports}, load).members),
-      sha256(network_of(1) + network_of(2) + network_of(3)));
+  EXPECT_EQ(formats::parameters_digest(unevaluated_model({"", definition, durable, reports}, load)),
+            sha256(network_of(1) + network_of(2) + network_of(3)));
   EXPECT_THAT(reports.at(2).tasks.at(0).curve, ElementsAre(ml::EpochMetrics{1, 0.1, 0.2}));
   EXPECT_EQ(reports.at(2).tasks.at(0).node, "a:1");
   EXPECT_TRUE(durable.entries.empty());

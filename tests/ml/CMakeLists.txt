@@ -11,7 +11,7 @@ if(only_threads)
 endif()
 
 gradmill_test(ml_fit_test unit
-  SOURCES compact_test.cc ensemble_test.cc known_checksums_test.cc portfolio_test.cc resumable_fit_test.cc
+  SOURCES compact_test.cc crosses_test.cc ensemble_test.cc known_checksums_test.cc portfolio_test.cc resumable_fit_test.cc
     class_curves_test.cc roc_auc_test.cc ensemble_selection_test.cc cnn_test.cc
   LINK gradmill_ml)
 

@@ -103,10 +103,11 @@ class Cnn : public testing::Test {
     while (!state.result) {
       std::vector<std::string> answers(shards.size());
       for (std::size_t n = 0; n < shards.size(); ++n) {
-        answers[n] = rounds->run(learner->prepare(shards[n]),
-                                 *state.blobs.front().bytes,
-                                 rounds->attachments(state.blobs, n),
-                                 control);
+        ShardMemo memo;
+        answers[n] =
+            rounds->run({learner->prepare(shards[n]), 0, memo, rounds->attachments(state.blobs, n)},
+                        *state.blobs.front().bytes,
+                        control);
       }
       state = rounds->merge(
           state.blobs, std::vector<std::string_view>(answers.begin(), answers.end()), 1);

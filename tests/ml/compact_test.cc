@@ -11,7 +11,6 @@
 #include "ml/ensemble/resumable_fit.h"
 #include "ml/gradient/compact_kernel.h"
 #include "ml/inputs/input_relevance.h"
-#include "ml/inputs/target_statistics.h"
 #include "ml/parameter_bytes.h"
 #include "ml/train_shard.h"
 
@@ -80,14 +79,17 @@ TEST(CompactRows, PredictLikeTheReferenceInAnyBatchAndInstructionSet) {
   CompactKernel<float> bulk(member_spec(rule), rule.activation);
   const AlignedArray<float> prepared = bulk.prepare(flat);
   std::vector<float> all(std::size_t{shard.rows} * 3);
-  bulk.raw_outputs(floats_of(shard).data(), shard.rows, prepared.data(), all.data());
+  bulk.raw_outputs(
+      {floats_of(shard).data(), shard.features}, shard.rows, prepared.data(), all.data());
   for (const Kernels* const set : runnable_kernels()) {
     CompactKernel<float> kernel(member_spec(rule), rule.activation, *set);
     for (std::size_t row = 0; row < shard.rows; ++row) {
       const std::vector<double> expected = reference.outputs(shard, row);
       std::vector<float> single_row(3);
-      kernel.raw_outputs(
-          &floats_of(shard)[row * shard.features], 1, prepared.data(), single_row.data());
+      kernel.raw_outputs({&floats_of(shard)[row * shard.features], shard.features},
+                         1,
+                         prepared.data(),
+                         single_row.data());
       for (std::size_t k = 0; k < 3; ++k) {
         ASSERT_NEAR(single_row[k], expected[k], 1e-5) << row;
         ASSERT_EQ(single_row[k], all[row * 3 + k]) << set->name;
@@ -106,7 +108,7 @@ TEST(CompactRows, TrainToAKnownChecksumWithAnyThreadCount) {
   ASSERT_TRUE(is_threaded(rule.topology, 600));
   for (const int threads : {1, 3}) {
     const std::string record = fitted_record(rule, compact_shard(1200, rule), {}, threads);
-    EXPECT_EQ(checksum(decode_fit_record(record).parameters), 3883888179807040423U);
+    EXPECT_EQ(checksum(decode_fit_record(record).parameters), 449207663703365584U);
   }
 }
 
@@ -190,54 +192,13 @@ class LabelStatistics : public testing::Test {
       values[2] = values[3] = static_cast<float>(1 + draw.below(60));
       shard.targets[row] = std::pow(10, id % 2 * 3 + draw.below(4));
       rows.push_back(row);
-      blocks.push_back(row % 5);
     }
-  }
-
-  /// Returns the smoothed mean of the centred ranks of an id's rows outside `block`.
-  [[nodiscard]] double mean_rank(float id, std::uint32_t block) const {
-    double sum = 0;
-    double count = 0;
-    for (const std::uint32_t row : rows) {
-      if (shard.value(row, 1) == id && blocks[row] != block) {
-        ++count;
-        for (const double other : shard.targets) {
-          sum += shard.targets[row] == other ? 0 : std::copysign(0.5, shard.targets[row] - other);
-        }
-      }
-    }
-    return sum / shard.rows / (count + 2);
   }
 
   InputLayout layout;
   Shard shard;
   std::vector<std::uint32_t> rows;
-  RowGroups blocks;
 };
-
-TEST_F(LabelStatistics, AreCrossFittedAndZeroForAnUninformativeCode) {
-  const SampleRows<float> samples(shard, {}, true);
-  const TargetStatistics fitted = fit_target_statistics(layout, {samples, rows, 1}, blocks);
-  double mean = 0;
-  double square = 0;
-  for (const std::uint32_t row : rows) {
-    const double value = mean_rank(shard.value(row, 1), blocks[row]);
-    mean += value / shard.rows;
-    square += value * value / shard.rows;
-  }
-  const auto input = [&](double value) {
-    const double z = (value - mean) / std::sqrt(square - mean * mean);
-    return z / std::hypot(1, z / 3);
-  };
-  for (const std::size_t row : rows) {
-    const float id = shard.value(row, 1);
-    ASSERT_NEAR(fitted.rows[row * 4], input(mean_rank(id, blocks[row])), 1e-6);
-    ASSERT_NEAR(fitted.tables[2 * static_cast<std::size_t>(id)], input(mean_rank(id, 5)), 1e-6);
-    ASSERT_EQ(fitted.rows[row * 4 + 2], 0);
-  }
-  EXPECT_NEAR(fitted.tables[0], input(0), 1e-6);
-  EXPECT_EQ(fitted.tables.back(), 0);
-}
 
 TEST_F(LabelStatistics, RelevanceSinglesOutTheInformativeColumn) {
   const SampleRows<float> samples(shard, {}, true);

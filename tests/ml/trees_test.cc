@@ -14,6 +14,7 @@
 #include "ml/numerics/exact_math.h"
 #include "ml/numerics/split_mix.h"
 #include "ml/predictor.h"
+#include "ml/rounds/fit_in_rounds.h"
 
 namespace gradmill::ml {
 namespace {
@@ -40,7 +41,6 @@ class BoostedTrees : public testing::TestWithParam<std::uint32_t> {
       }
       shard.weights.push_back(row / 4 % 2 == 0 ? 0.5F : 1.5F);
     }
-    config.inputs.statistics = trees_per_round(config.problem) + 1;
   }
 
   std::vector<float>& values() { return std::get<std::vector<float>>(shard.values); }
@@ -114,7 +114,7 @@ class BoostedTrees : public testing::TestWithParam<std::uint32_t> {
       .folds = 4,
       .inputs = {{{InputEncoding::kNumber},
                   {InputEncoding::kOneHot, 1, 3},
-                  {InputEncoding::kStatistics, 1, 9}}},
+                  {InputEncoding::kDense}}},
       .rounds = 48,
       .patience = 48,
       .learning_rate = 0.1,
@@ -175,9 +175,9 @@ TEST_P(BoostedTrees, ResumeOnAnyThreadWithTheSameResult) {
 
 TEST_P(BoostedTrees, TrainToAKnownChecksum) {
   const std::map<std::string, std::map<std::uint32_t, std::uint64_t>> known = {
-      {"1.7.4", {{0, 5964529178678607487U}, {2, 15290609702874746577U}, {3, 8642177217359087815U}}},
+      {"1.7.4", {{0, 6514186164804635808U}, {2, 7883855922584487725U}, {3, 7638959940434417058U}}},
       {"3.4.2",
-       {{0, 14371040036585564896U}, {2, 14674756528658954295U}, {3, 1289865883608856346U}}}};
+       {{0, 3155216970592237649U}, {2, 6263829067395887425U}, {3, 17190112944545747545U}}}};
   if (!known.contains(xgboost_version())) {
     GTEST_SKIP() << "no checksums are recorded for XGBoost " << xgboost_version();
   }
@@ -220,6 +220,45 @@ TEST_P(BoostedTrees, StopEarlyAtTheirSizeLimitAndWhenCancelled) {
   EXPECT_EQ(bytes, cancelled.training.delta);
 }
 
+TEST_P(BoostedTrees, InRoundsApproachAWholeFit) {
+  config.row_fraction = 1;
+  config.rounds = config.patience = 128;
+  const double whole = fit().training.loss;
+  constexpr std::uint32_t kShards = 3;
+  constexpr std::uint32_t kShardRows = kRows / kShards;
+  const auto part = [&](const auto& all, std::size_t n) {
+    const auto size = static_cast<std::ptrdiff_t>(all.size() / kShards);
+    const auto first = all.begin() + static_cast<std::ptrdiff_t>(n) * size;
+    return std::decay_t<decltype(all)>(first, first + size);
+  };
+  const TreeLearner learner(config);
+  const auto rounds = learner.in_rounds();
+  std::array<ShardMemo, kShards> memos;
+  RoundState state = rounds->start({}, std::vector<std::uint64_t>(kShards, kShardRows));
+  while (!state.result) {
+    std::vector<std::string> answers;
+    for (std::uint32_t n = 0; n < kShards; ++n) {
+      const Shard rows = {kShardRows,
+                          3,
+                          shard.classes,
+                          shard.target_count,
+                          part(values(), n),
+                          part(shard.labels, n),
+                          part(shard.targets, n),
+                          part(shard.weights, n)};
+      const std::string_view message = *state.blobs.front().bytes;
+      answers.push_back(rounds->run({learner.prepare(rows), n, memos[n]}, message, {}));
+      ShardMemo empty;
+      ASSERT_TRUE(rounds->run({learner.prepare(rows), n, empty}, message, {}) == answers.back());
+      EXPECT_THROW((void)rounds->run({learner.prepare(rows), kShards, empty}, message, {}), Error);
+    }
+    state = rounds->merge(
+        state.blobs, std::vector<std::string_view>(answers.begin(), answers.end()), 0);
+  }
+  EXPECT_EQ(fit_record_defect(state.result->delta, learner, {}), "");
+  EXPECT_LT(state.result->loss, 1.1 * whole);
+}
+
 TEST_P(BoostedTrees, ConstantInputsGiveOnlyLeaves) {
   std::ranges::fill(values(), 0.0F);
   const Forest forest = TreeParameters::decode(fit_record().parameters).forest;
@@ -233,7 +272,7 @@ TEST_P(BoostedTrees, RejectMalformedParametersAndSettings) {
   broken[1].forest.features.back() = 0;
   broken[2].forest.values[0] = NAN;
   broken[3].forest.values.pop_back();
-  broken[4].statistics.pop_back();
+  broken[4].statistics.push_back(0);
   broken[5].bias.clear();
   const TreeLearner learner(config);
   for (const TreeParameters& parameters : broken) {

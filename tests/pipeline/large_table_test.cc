@@ -36,8 +36,10 @@ TEST(LargeJob, HasTheSameCandidatesUnderBothStrategiesAtEverySize) {
   }
 }
 
-TEST(LargeJob, RunsInRoundsIfOneSlotWouldHoldTooManyRows) {
-  EXPECT_EQ(plan_for_numeric_rows(500'000).shards, 1U);
+TEST(LargeJob, RunsInRoundsAndHasTrees) {
+  EXPECT_EQ(plan_for_numeric_rows(100'000).shards, 1U);
+  EXPECT_EQ(plan_for_numeric_rows(1'000'000).shards, 16U);
+  EXPECT_EQ(plan_for_numeric_rows(200'000'000).portfolio.candidates.back()->name(), "trees");
   EXPECT_GT(plan_for_numeric_rows(10'000'000).shards, 16U);
   EXPECT_GT(plan_for_numeric_rows(200'000'000).shards, 300U);
 }

@@ -153,8 +153,8 @@ TEST_F(Partitions, GiveOneModelForAnyThreadsAndChunks) {
   };
   TrainingJob stored = create({"store:t.csv"});
   stored.deferred_blobs = loader_of(chunks);
-  EXPECT_EQ(ml::parameters_digest(model_of(stored, {.threads = 2}).members),
-            ml::parameters_digest(model_of(local).members));
+  EXPECT_EQ(formats::parameters_digest(model_of(stored, {.threads = 2})),
+            formats::parameters_digest(model_of(local)));
 }
 
 TEST_F(Partitions, OfASortedFileGiveMixedShardsWithoutItsRowNumbers) {

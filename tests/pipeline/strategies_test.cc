@@ -9,7 +9,6 @@
 #include "job/kind_driver.h"
 #include "job/task_runner.h"
 #include "ml/ensemble/early_stopping.h"
-#include "ml/inputs/target_statistics.h"
 #include "ml/learners/mlp/round_messages.h"
 #include "model/formats/shard_blob.h"
 #include "pipeline/preparer.h"
@@ -88,8 +87,7 @@ class ShuffledEnsemble : public job::KindDriver {
     const job::AssembledModel expected = train_locally(training, {.threads = 2});
     const job::AssembledModel actual =
         job::assemble_model({"", definition, durable, reports}, load);
-    EXPECT_EQ(ml::parameters_digest(actual.file.members),
-              ml::parameters_digest(expected.file.members));
+    EXPECT_EQ(formats::parameters_digest(actual.file), formats::parameters_digest(expected.file));
     EXPECT_EQ(actual.file.metadata, expected.file.metadata);
     EXPECT_EQ(actual.quality_warning, expected.quality_warning);
     EXPECT_EQ(reports.back().validation_error,
@@ -114,6 +112,18 @@ TEST_F(ShuffledEnsemble, RoundsResumeFromCheckpointsAndGiveTheSameModel) {
     define(training);
     ASSERT_GT(definition.shard_rows.size(), 1U);
     expect_local_model(training, 37);  // Too often for a fit that starts again each time.
+  }
+}
+
+// Here no task finds a memo, whereas all tasks of the local executor do.
+TEST_F(ShuffledEnsemble, TreesInRoundsDoNotDependOnWhatTheShardsRemember) {
+  for (OptionValues values :
+       {OptionValues{{"time", "day"}}, OptionValues{{"sample_weight", "weight"}}}) {
+    values.insert({{"strategy", "rounds"}, {"learners", "trees"}, {"members", "2"}});
+    const TrainingJob training = shop_job(600, values);
+    ASSERT_FALSE(training.specification.ensemble()->cell_sums.empty());
+    define(training);
+    expect_local_model(training, 37);
   }
 }
 
@@ -191,26 +201,13 @@ TEST(FitInRounds, LearnsFromNumericCodesAndEmbeddings) {
             0.6);
 }
 
-TEST(FitInRounds, KeepsAGroupInOneShardSoThatStatisticsCannotRevealItsLabel) {
-  std::string text = "patient,x,y\n";
-  for (int row = 0; row < 600; ++row) {
-    text += fmt::format("p{},{},{}.5\n", row % 100, row % 37, row % 100);
-  }
-  const TrainingJob training =
-      job_of({text}, parse_training_options({{"strategy", "rounds"}, {"group", "patient"}}));
-  ASSERT_EQ(training.blobs.size(), 4U);
-  std::map<double, BlobRef> shard_of;
-  for (const Blob& shard : training.blobs) {
-    for (const double target : formats::decode_shard(*shard.bytes).targets) {
-      ASSERT_EQ(shard_of.try_emplace(target, shard.ref).first->second, shard.ref);
-    }
-  }
-}
-
 TEST(FitInRounds, AcceptsShardsWithoutTrainingOrHeldOutRows) {
-  const TrainingJob training =
-      job_of({"x,y\n1.5,a\n2.5,a\n3.5,b\n4.5,b\n"},
-             parse_training_options({{"strategy", "rounds"}, {"hidden", "4"}, {"epochs", "2"}}));
+  const char* const rows = "x,y\n1.5,a\n2.5,a\n3.5,b\n4.5,b\n";
+  const TrainingJob trees =
+      job_of({rows}, parse_training_options({{"strategy", "rounds"}, {"learners", "trees"}}));
+  EXPECT_EQ(train_locally(trees).file.members.size(), 4U);
+  const TrainingJob training = job_of(
+      {rows}, parse_training_options({{"strategy", "rounds"}, {"hidden", "4"}, {"epochs", "2"}}));
   EXPECT_EQ(training.specification.shards.size(), 4U);
   EXPECT_EQ(train_locally(training).file.members.size(), 4U);
 }
@@ -223,35 +220,6 @@ TEST(FitInRounds, ReportsDivergence) {
                                          {"optimizer", "sgd"},
                                          {"learning_rate", "1e20"}});
   EXPECT_THROW(static_cast<void>(train_locally(training)), Error);
-}
-
-TEST(FitInRounds, MergedStatisticsEqualThoseOfAWholeFit) {
-  constexpr std::uint32_t kRows = 600;
-  constexpr std::uint32_t kParts = 3;
-  const ml::InputLayout layout = {{{ml::InputEncoding::kStatistics, 1, 20}}, 3, 2};
-  std::mt19937 random(1);
-  std::vector<float> ids;
-  std::vector<std::uint16_t> labels;
-  std::vector<model::Rows> parts(kParts);
-  ml::RowGroups blocks;
-  for (std::uint32_t row = 0; row < kRows; ++row) {
-    labels.push_back(row % 2 == 0 ? 0 : 1);
-    ids.push_back(static_cast<float>(random() % (row % 2 == 0 ? 20 : 12)));
-    parts[blocks.emplace_back(row % kParts)].push_back(row);
-  }
-  const ml::SampleRows<float> samples(ml::Shard{kRows, 1, 2, 0, ids, labels}, {}, true);
-  const model::Rows all = model::rows_from(0, kRows);
-  const ml::TargetStatistics whole = ml::fit_target_statistics(layout, {samples, all, 2}, blocks);
-  std::vector<std::vector<double>> summaries;
-  for (const model::Rows& part : parts) {
-    summaries.push_back(ml::summarize_labels(layout, {samples, part, 2}));
-  }
-  const std::vector<std::vector<float>> merged = ml::merge_target_statistics(layout, summaries);
-  for (std::size_t n = 0; n < whole.rows.size(); ++n) {
-    const std::size_t at = 2 * static_cast<std::size_t>(ids[n / 2]) + n % 2;
-    ASSERT_NEAR(merged[0][at], whole.tables[at], 1e-5);
-    ASSERT_NEAR(merged[1 + blocks[n / 2]][at], whole.rows[n], 1e-5);
-  }
 }
 
 TEST(FitInRounds, MoreTrafficGivesLongerRounds) {

@@ -71,8 +71,8 @@ TEST_F(CreateTrainingJob, StoredAndLocalDataGiveBitIdenticalModels) {
   TrainingJob stored = create({{"store:t.csv"}}, options);
   ASSERT_NE(stored.specification.source(), nullptr);
   stored.blobs.push_back(chunk_);
-  EXPECT_EQ(ml::parameters_digest(model_of(stored).members),
-            ml::parameters_digest(model_of(create({{local_.path()}}, options)).members));
+  EXPECT_EQ(formats::parameters_digest(model_of(stored)),
+            formats::parameters_digest(model_of(create({{local_.path()}}, options))));
 }
 
 }  // namespace

@@ -30,9 +30,8 @@ class SimulatedRounds final : public ml::FitInRounds {
     return {state[1 + shard]};
   }
 
-  std::string run(const ml::LearnerData& /*shard*/,
+  std::string run(const ml::ShardOfFit& /*shard*/,
                   std::string_view /*message*/,
-                  std::span<const Blob> /*attachments*/,
                   const ml::FitControl& /*control*/) const override {
     return {};
   }

@@ -7,6 +7,7 @@
 
 #include "api/local/local_executor.h"
 #include "base/freed_memory.h"
+#include "base/memory_limit.h"
 #include "job/kinds.h"
 #include "job/progress_meter.h"
 #include "model/evaluation/interval_calibration.h"
@@ -19,9 +20,6 @@
 
 namespace gradmill::pipeline {
 namespace {
-
-/// Memory budget for rows cached in kernel layout; training and validation each have their own.
-constexpr std::uint64_t kSampleCacheBytes = std::uint64_t{1} << 30U;
 
 std::int64_t concurrent_tasks_max(const JobSpecification& job) {
   const bool is_one_fit = job.ensemble() != nullptr && job.ensemble()->portfolio.folds() == 1;
@@ -147,15 +145,18 @@ class LocalTraining {
   [[nodiscard]] bool is_needed_later(const BlobRef& shard, const std::string& key) const {
     const JobSpecification& specification = *definition_.specification;
     const EnsemblePlan* const ensemble = specification.ensemble();
-    const auto has_other_key = [&](const ml::LearnerPtr& learner) {
-      return learner->data_key() != key;
-    };
     // job::assemble_model() measures the importance of a table's columns on the first shard.
     if (const TrainingPlan& plan = specification.training();
         plan.validation.empty() && !plan.table.encoder.empty() &&
         shard == specification.shards.front()) {
       return true;
     }
+    const auto has_other_key = [&](const ml::LearnerPtr& learner) {
+      // Statistics and memos are prepared for each fold.
+      const auto rounds = specification.shards.size() > 1 ? learner->in_rounds() : nullptr;
+      return learner->data_key() != key || learner->cross_inputs() > 0 ||
+             (rounds != nullptr && rounds->memo_bytes(1, 0) > 0);
+    };
     return std::ranges::count(specification.training().validation, shard) > 0 ||
            std::ranges::count(evaluation::calibration_shards(specification), shard) > 0 ||
            (ensemble != nullptr &&
@@ -164,7 +165,7 @@ class LocalTraining {
 
   /// Nothing is evicted, because rounds scan the shards cyclically.
   std::shared_ptr<const job::PreparedShard> prepared_shard(const TaskInput& input) {
-    const std::string key = input.learner == nullptr ? "" : input.learner->data_key();
+    const std::string key = job::prepared_shard_key(input);
     std::unique_lock lock(shards_mutex_);
     CachedShard& cached = shards_[{input.shard, key}];
     lock.unlock();
@@ -174,7 +175,7 @@ class LocalTraining {
     }
     auto rows = job::prepare_shard(load_(input.shard), input);
     // The first shard is cached whatever its size, because all fits of an ensemble share it.
-    if (prepared_bytes_.fetch_add(rows->bytes) < kSampleCacheBytes) {
+    if (prepared_bytes_.fetch_add(rows->bytes) < sample_cache_bytes_) {
       cached.rows = rows;
       if (!is_needed_later(input.shard, key)) {
         blobs_.erase(input.shard);
@@ -240,10 +241,12 @@ class LocalTraining {
 
   std::shared_ptr<const model::Model> backbone_;
   std::vector<job::TaskRunner> runners_;  // One per worker.
-  evaluation::ValidationCacheBudget validation_budget_{kSampleCacheBytes};
+  // For rows in kernel layout. Training and validation each have their own budget.
+  const std::uint64_t sample_cache_bytes_ = usable_memory() / 4;
+  evaluation::ValidationCacheBudget validation_budget_{sample_cache_bytes_ / 2};
   std::mutex shards_mutex_;
   std::map<std::pair<BlobRef, std::string>, CachedShard>
-      shards_;  // By shard and Learner::data_key().
+      shards_;  // By shard and job::prepared_shard_key().
   std::atomic<std::uint64_t> prepared_bytes_ = 0;
 };
 

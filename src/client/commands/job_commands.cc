@@ -91,7 +91,7 @@ int run(const JobOutputRequest& request, CoordinatorClient& link, const Console&
       console.notify("job ", id, ' ', wire::enum_name(status.state), ": ", status.message);
     }
     show_output(
-        request.format, path, {status, {}}, found, ml::parameters_digest(model.members), console);
+        request.format, path, {status, {}}, found, formats::parameters_digest(model), console);
   });
   return program::kSucceeded;
 }

@@ -71,8 +71,8 @@ void record_result(wire::JobStatus& status, const job::AssembledModel& result) {
   status.state = wire::JobState::SUCCEEDED;
   status.reason = "succeeded";
   status.fits.clear();
-  status.__set_parameters_sha256(wire::to_wire(ml::parameters_digest(result.file.members)));
-  status.parameters_bytes = static_cast<std::int64_t>(ml::parameters_size(result.file.members));
+  status.__set_parameters_sha256(wire::to_wire(formats::parameters_digest(result.file)));
+  status.parameters_bytes = static_cast<std::int64_t>(formats::parameters_size(result.file));
   status.metrics = result.metrics;
   wire::set_leaderboard(status, decode_leaderboard(result.leaderboard));
   wire::set_quality_warning(status, result.quality_warning);

@@ -283,7 +283,7 @@ void show_model_file(const std::string& path, Format format, const Console& cons
   }
   model.file_sha256 = wire::to_wire(whole.digest);
   model.file_bytes = static_cast<std::int64_t>(whole.bytes);
-  model.parameters_sha256 = wire::to_wire(ml::parameters_digest(file.members));
+  model.parameters_sha256 = wire::to_wire(formats::parameters_digest(file));
   model.job_id = file.metadata_value("job");
   model.round = parse_integer<std::int32_t>(file.metadata_value("round")).value_or(0);
   model.seed = parse_integer<std::int64_t>(file.metadata_value("seed")).value_or(0);
@@ -291,6 +291,7 @@ void show_model_file(const std::string& path, Format format, const Console& cons
   model.outputs = static_cast<std::int32_t>(file.problem.outputs);
   model.warnings = wire::decode_to_wire(evaluation::stored_warnings(file));
   model.split = evaluation::stored_split(file);
+  model.crosses = evaluation::stored_crosses(file);
   wire::set_quality_warning(model, evaluation::leak_warning(file));
   model.suspects_leak = model.__isset.quality_warning;
   model.metrics = evaluation::stored_metrics(file);

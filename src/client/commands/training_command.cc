@@ -367,19 +367,19 @@ class TrainCommand {
       return has_timing;
     }
     const auto save_model = [&] {
-      download_model(request_.job,
-                     find_job_model(link_, request_.job),
-                     link_,
-                     [&](const formats::ModelFile& model) {
-                       if (wire::to_wire(ml::parameters_digest(model.members)) !=
-                           job.status.parameters_sha256) {
-                         throw Error(ErrorCode::kNotFound,
-                                     "job " + request_.job +
-                                         " was deleted, and its id now belongs to another job");
-                       }
-                       const Descriptor lock = lock_parent_directory(request_.output);
-                       job.output = save_final_model(model);
-                     });
+      download_model(
+          request_.job,
+          find_job_model(link_, request_.job),
+          link_,
+          [&](const formats::ModelFile& model) {
+            if (wire::to_wire(formats::parameters_digest(model)) != job.status.parameters_sha256) {
+              throw Error(
+                  ErrorCode::kNotFound,
+                  "job " + request_.job + " was deleted, and its id now belongs to another job");
+            }
+            const Descriptor lock = lock_parent_directory(request_.output);
+            job.output = save_final_model(model);
+          });
     };
     const std::string command = program_name() + " job output " + request_.job + " --output FILE";
     const bool has_model =

@@ -144,6 +144,9 @@ Properties training_properties(const wire::ModelDetails& model) {
   for (const wire::MemberGroup& group : model.member_groups) {
     all.emplace_back("members", member_group_text(group));
   }
+  for (const std::string& cross : model.crosses) {
+    all.emplace_back("cross", cross);
+  }
   if (!model.split.empty()) {
     all.emplace_back("validation split", model.split);
   }

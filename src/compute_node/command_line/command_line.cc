@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include "base/error.h"
+#include "base/memory_limit.h"
 #include "base/processors.h"
 #include "base/program/arguments.h"
 #include "base/program/cache_options.h"
@@ -36,7 +37,11 @@ program::CommandLine command_line() {
               "maximum concurrent tasks (default: cores divided by --threads)")
       .option("--load-delay", "TIME", "3s", "how long simulated load delays a task")
       .option("--seed", "N", "1", "random seed for simulated load and injected faults")
-      .option("--sample-cache-size", "SIZE", "128MiB", "memory budget for decoded shards")
+      .option("--sample-cache-size",
+              "SIZE",
+              "",
+              "memory budget for decoded shards (default: the node's share, by cores, of a quarter "
+              "of the memory)")
       .option("--model-cache-bytes", "N", "1073741824", "memory budget for cached models")
       .option("--max-clients", "N", "256", "maximum concurrent connections");
   program::add_cache_options(line);
@@ -132,6 +137,18 @@ int read_clients_max(const program::Arguments& arguments, std::uint32_t slots) {
   return static_cast<int>(clients_max);
 }
 
+/// Several nodes may share a machine, so each takes memory in proportion to its cores.
+std::uint64_t read_sample_cache_bytes(const program::Arguments& arguments,
+                                      const WorkerOptions& options) {
+  if (arguments.given("--sample-cache-size")) {
+    return program::read_size_option(arguments, "--sample-cache-size");
+  }
+  const auto cores = static_cast<std::uint64_t>(usable_processors());
+  const std::uint64_t used =
+      std::uint64_t{options.slots} * static_cast<std::uint64_t>(options.threads);
+  return usable_memory() / 4 / cores * std::min(used, cores);
+}
+
 /// By default, slots times threads equals the number of cores. The default is capped at a quarter
 /// of the connections and at a total thread count that typical process limits allow.
 std::uint32_t read_slots(const program::Arguments& arguments, int threads) {
@@ -162,7 +179,7 @@ std::optional<ServeRequest> parse_command_line(const std::vector<std::string>& w
   request.options.slots = read_slots(*arguments, request.options.threads);
   request.options.load_delay = arguments->duration("--load-delay");
   request.options.cache = program::read_cache_options(*arguments);
-  request.options.sample_cache_bytes = program::read_size_option(*arguments, "--sample-cache-size");
+  request.options.sample_cache_bytes = read_sample_cache_bytes(*arguments, request.options);
   request.options.model_cache_bytes = arguments->integer("--model-cache-bytes", 0, INT64_MAX);
   request.join = join_request(*arguments);
   request.seed = arguments->integer("--seed", 0, UINT64_MAX);

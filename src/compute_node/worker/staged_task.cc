@@ -12,9 +12,7 @@ StagedTask::StagedTask(TaskKey key, TaskInput input, NodeCaches& caches)
   if (input_.is_inference()) {
     model_ = caches_.models.find(input_.weights.ref.digest);
   } else if (input_.rule != nullptr || input_.learner != nullptr) {
-    sample_key_ = {
-        input_.shard.digest,
-        input_.learner != nullptr ? input_.learner->data_key() : ml::samples_key(*input_.rule)};
+    sample_key_ = {input_.shard.digest, job::prepared_shard_key(input_)};
     samples_ = caches_.samples.find(sample_key_);
     shard_.bytes = samples_ == nullptr ? nullptr : samples_->borrowed;
   }

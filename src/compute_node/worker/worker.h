@@ -40,7 +40,7 @@ struct WorkerOptions {
   int threads = 1;                             ///< Per attempt.
   std::chrono::milliseconds load_delay{3000};
   CacheOptions cache{};
-  std::uint64_t sample_cache_bytes = std::uint64_t{128} << 20U;
+  std::uint64_t sample_cache_bytes = std::uint64_t{1} << 30U;
   std::uint64_t model_cache_bytes = std::uint64_t{1} << 30U;
   TaskFaults faults{};
   DecisionLog::Sink log_decision{};

@@ -66,6 +66,7 @@ struct ModelLineage {
   std::vector<std::string> warnings{};
   bool suspects_leak = false;
   std::string split{};
+  std::vector<std::string> crosses{};
   std::string leaderboard{};  ///< See encode_leaderboard(). An import has no times.
 
   friend bool operator==(const ModelLineage&, const ModelLineage&) = default;

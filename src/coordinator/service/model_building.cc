@@ -48,6 +48,7 @@ void copy_data_warnings(const formats::ModelFile& file, ModelLineage& lineage) {
   lineage.warnings = evaluation::stored_warnings(file);
   lineage.suspects_leak = !evaluation::leak_warning(file).empty();
   lineage.split = evaluation::stored_split(file);
+  lineage.crosses = evaluation::stored_crosses(file);
 }
 
 ModelLineage lineage_of(const formats::ModelFile& file, ml::Objective objective) {
@@ -88,7 +89,7 @@ ModelAdded version_of(const std::string& model, const formats::ModelFile& file, 
   version.file = blob.ref;
   const ml::Problem& problem = file.problem;
   version.parameters =
-      file.members.empty() ? version.file.digest : ml::parameters_digest(file.members);
+      file.members.empty() ? version.file.digest : formats::parameters_digest(file);
   version.objective = problem.objective;
   version.row_width = problem.row_width;
   version.outputs = problem.outputs;

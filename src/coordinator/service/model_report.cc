@@ -88,6 +88,7 @@ void fill(wire::ModelDetails& report, const ModelLineage& lineage) {
   report.warnings = wire::decode_to_wire(lineage.warnings);
   report.suspects_leak = lineage.suspects_leak;
   report.split = lineage.split;
+  report.crosses = lineage.crosses;
   if (lineage.data_digest != Digest{}) {
     report.__set_data_sha256(wire::to_wire(lineage.data_digest));
   }

@@ -196,6 +196,7 @@ void visit_fields(MaybeConst<ModelLineage> auto& lineage, const auto& field) {
   field("warnings", lineage.warnings);
   field("suspects_leak", lineage.suspects_leak);
   field("split", lineage.split);
+  field("crosses", lineage.crosses);
   field("leaderboard", lineage.leaderboard);
 }
 

@@ -51,7 +51,10 @@ std::vector<BlobRef> unneeded_inputs(const JobSpecification& specification, cons
   const TableOrigin& table = specification.training().table;
   std::vector<BlobRef> inputs = specification.blobs();
   std::erase_if(inputs, [&](const BlobRef& ref) {
-    return (ref == table.backbone && !fate.is_version_deleted) ||
+    const EnsemblePlan* const ensemble = specification.ensemble();
+    return (ensemble != nullptr && !fate.has_model &&
+            std::ranges::count(ensemble->cell_sums, ref) > 0) ||
+           (ref == table.backbone && !fate.is_version_deleted) ||
            (ref == table.schema && !fate.is_input_deleted);
   });
   return inputs;

@@ -39,11 +39,22 @@ bool runs_workflow(const JobSpecification& specification) {
          (specification.prediction() != nullptr && specification.prediction()->source);
 }
 
+/// Returns whether a job's fits would compute target statistics of their own.
+bool has_member_statistics(const JobSpecification& specification) {
+  const EnsemblePlan* const plan = specification.ensemble();
+  return plan != nullptr &&
+         std::ranges::any_of(plan->portfolio.candidates, [](const ml::LearnerPtr& learner) {
+           return ml::InputLayout::from_text(learner->settings().value("inputs", ""))
+                      .statistics_size() > 0;
+         });
+}
+
 void upgrade_job(SqlConnection& sql, const Document& row) try {
   nlohmann::json document = parse_json(row.content);
   const std::string feature = remove_withdrawn_feature(document.at("specification"));
   const auto job = deserialize<JobAdded>(document.dump());
-  if (feature.empty() && !runs_workflow(*job.definition.specification)) {
+  const JobSpecification& specification = *job.definition.specification;
+  if (feature.empty() && !runs_workflow(specification) && !has_member_statistics(specification)) {
     return;
   }
   auto progress = deserialize<JobProgress>(schema::kProgress.get(sql, row.name).value_or(""));

@@ -33,7 +33,9 @@ Task fit_task(const Definition& definition, TaskKey key, const ml::FitSpec& spec
                 .learner = learner,
                 .rounds = key.step,
                 .weights = make_blob(ml::encode_fit_request(seeded_fit_request(plan, spec))),
-                .shard = definition.specification->shards.front()},
+                .shard = definition.specification->shards.front(),
+                .attachments = fit_attachments(plan, *learner),
+                .fold = spec.fold},
       .rows = definition.shard_rows.front(),
       .output_bytes_max = ml::fit_record_bytes_max(*learner)};
   task.verify = [learner, spec](const TaskResult& result) {
@@ -46,6 +48,14 @@ Task fit_task(const Definition& definition, TaskKey key, const ml::FitSpec& spec
     };
   }
   return task;
+}
+
+std::vector<Blob> fit_attachments(const EnsemblePlan& plan, const ml::Learner& learner) {
+  std::vector<Blob> attachments;
+  for (std::size_t n = 0; n < plan.cell_sums.size() && learner.cross_inputs() > 0; ++n) {
+    attachments.push_back({plan.cell_sums[n], nullptr});
+  }
+  return attachments;
 }
 
 ml::FitRequest fit_request(const EnsemblePlan& plan,

@@ -13,4 +13,8 @@ namespace gradmill::job {
                                          const ml::FitSpec& spec,
                                          const BlobLoader& load);
 
+/// Returns the TaskInput::attachments of the fits of `learner`.
+[[nodiscard]] std::vector<Blob> fit_attachments(const EnsemblePlan& plan,
+                                                const ml::Learner& learner);
+
 }  // namespace gradmill::job

@@ -176,10 +176,15 @@ class RoundFits final : public RunningFits {
                .input = {.operation = Operation::kFitRound,
                          .learner = fit.learner,
                          .weights = fit.state.front(),
-                         .shard = definition_.specification->shards[shard]},
+                         .shard = definition_.specification->shards[shard],
+                         .attachments =
+                             fit_attachments(*definition_.specification->ensemble(), *fit.learner),
+                         .fold = fit.spec.fold,
+                         .shard_index = static_cast<std::uint32_t>(shard)},
                .rows = definition_.shard_rows[shard],
                .output_bytes_max = answer_bytes_max});
-      task.input.attachments = fit.rounds->attachments(fit.state, shard);
+      std::ranges::move(fit.rounds->attachments(fit.state, shard),
+                        std::back_inserter(task.input.attachments));
       tasks_[task.key] = {index, shard};
     }
     if (next.progress.fraction > 0) {

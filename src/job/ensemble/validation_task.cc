@@ -39,6 +39,11 @@ void check_fit_results(const ml::Portfolio& portfolio, std::span<const Blob> res
   }
 }
 
+/// Only validation shards are predicted by the model itself.
+std::span<const BlobRef> needed_cell_sums(const EnsemblePlan& plan) {
+  return std::span(plan.cell_sums).first(plan.validation.empty() ? 0 : plan.cell_sums.size());
+}
+
 bool has_known_candidates(const ml::Portfolio& portfolio, const auto& list) {
   return std::ranges::all_of(
       list, [&](const auto& entry) { return portfolio.candidate(entry.candidate) != nullptr; });
@@ -84,6 +89,9 @@ Task validation_task(const JobSpecification& specification,
   for (const BlobRef& shard : specification.training().validation) {
     results.push_back({shard, nullptr});
   }
+  for (const BlobRef& sums : needed_cell_sums(*specification.ensemble())) {
+    results.push_back({sums, nullptr});
+  }
   if (is_last && !evaluation::calibration_shards(specification).empty()) {
     results.insert(results.begin(), {specification.shards.front(), nullptr});
   }
@@ -123,15 +131,18 @@ std::string run_validation(const StageInput& input) {
   const auto [job, is_last] = decode_binary<std::pair<std::string, bool>>(input.request);
   const JobSpecification specification = decode_specification(job);
   const EnsemblePlan* const plan = specification.ensemble();
-  // The attachments are an optional training shard, the results, and the validation shards.
+  // The attachments are an optional training shard, the results, the validation shards, and the
+  // cell sums.
   const bool calibrates = !input.attachments.empty() && !specification.shards.empty() &&
                           input.attachments.front().ref == specification.shards.front();
   const std::span<const Blob> rest = input.attachments.subspan(calibrates ? 1 : 0);
-  BinaryReader::require(plan != nullptr && rest.size() > plan->validation.size());
-  const std::span<const Blob> results = rest.first(rest.size() - plan->validation.size());
+  BinaryReader::require(plan != nullptr);
+  const std::size_t inputs = plan->validation.size() + needed_cell_sums(*plan).size();
+  BinaryReader::require(rest.size() > inputs);
+  const std::span<const Blob> results = rest.first(rest.size() - inputs);
   check_fit_results(plan->portfolio, results);
   const ml::Problem& problem = plan->portfolio.problem();
-  for (const Blob& shard : rest.subspan(results.size())) {
+  for (const Blob& shard : rest.subspan(results.size(), plan->validation.size())) {
     const ml::BorrowedShard rows = formats::borrow_shard(*shard.bytes);
     BinaryReader::require(rows.features == problem.row_width &&
                           rows.classes <= problem.outputs + 1 &&

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "ml/inputs/input_relevance.h"
-#include "ml/inputs/target_statistics.h"
 #include "ml/parameter_bytes.h"
 #include "ml/training/initial_parameters.h"
 
@@ -42,6 +41,9 @@ std::vector<std::uint32_t> non_bin_features(const InputLayout& layout) {
       features.push_back(first + k);
     }
     first += inputs;
+  }
+  while (first < layout.dense_inputs()) {
+    features.push_back(first++);
   }
   return features;
 }
@@ -97,31 +99,6 @@ void clear_unseen_embeddings(const TrainingConfig& rule,
   }
 }
 
-template <class T>
-void fit_inputs_to_labels(const TrainingConfig& rule,
-                          const SampleRows<T>& samples,
-                          std::span<const std::uint32_t> rows,
-                          FitStart<T>& start) {
-  const bool has_statistics = rule.inputs.statistics_size() > 0;
-  const bool has_relevance = uses_relevance(rule);
-  if (!has_statistics && !has_relevance) {
-    return;
-  }
-  const LabelVariance labels(samples, rows, rule.topology.outputs());
-  if (has_relevance) {
-    start.inputs.relevance = input_relevance(rule.inputs, labels, rule.relevance_power);
-  }
-  if (has_statistics) {
-    RowGroups blocks(rows.size());
-    for (std::size_t n = 0; n < rows.size(); ++n) {
-      blocks[n] = samples.block(rows[n], rule.members);
-    }
-    TargetStatistics statistics = fit_target_statistics(rule.inputs, labels, blocks);
-    std::copy_backward(statistics.tables.begin(), statistics.tables.end(), start.parameters.end());
-    start.inputs.row_statistics = std::move(statistics.rows);
-  }
-}
-
 }  // namespace
 
 template <class T>
@@ -129,9 +106,12 @@ FitStart<T> prepare_fit(const TrainingConfig& rule,
                         const SampleRows<T>& samples,
                         std::span<const std::uint32_t> rows) {
   FitStart<T> start = {initial_parameters<T>(rule)};
-  fit_inputs_to_labels(rule, samples, rows, start);
+  if (uses_relevance(rule)) {
+    start.relevance = input_relevance(
+        rule.inputs, LabelVariance(samples, rows, rule.topology.outputs()), rule.relevance_power);
+  }
   scale_first_layer(rule,
-                    start.inputs.relevance,
+                    start.relevance,
                     rule.inputs.empty() ? non_bin_features(samples) : non_bin_features(rule.inputs),
                     start.parameters);
   clear_unseen_embeddings(

@@ -59,8 +59,8 @@ template <class T>
 
 template <class T>
 struct FitStart {
-  std::vector<T> parameters{};  ///< See MemberSpec.
-  FittedInputs inputs{};
+  std::vector<T> parameters{};     ///< See MemberSpec.
+  std::vector<float> relevance{};  ///< See input_relevance(). Empty unless uses_relevance().
 };
 
 /// Prepares a fit, reading only the labels of the training `rows`.

@@ -55,7 +55,7 @@ class MemberTraining {
     require_input(!rows_.training.empty() && (spec_.refit_epoch > 0 || !rows_.held_out.empty()),
                   "invalid ensemble task: it has no training rows or no held-out rows");
     FitStart<T> start = prepare_fit<T>(rule_, samples_, rows_.training);
-    trainer_.start(rule_, start.parameters, std::move(start.inputs));
+    trainer_.start(rule_, start.parameters, start.relevance);
     // Search candidates can share their initial weights, and jobs share fit specifications.
     const std::uint64_t fingerprint =
         checksum(encode_fit_request({spec_, bytes_from<T>(start.parameters)}));

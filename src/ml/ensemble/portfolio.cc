@@ -20,7 +20,8 @@ constexpr std::uint32_t kShortListMax = 5;
 /// The limit on the work of a fit of a candidate that has grown at once.
 constexpr double kGrownWorkMax = 4e11;
 /// Each step of gradual growth triples the work, and gains at most about half as much as the step
-/// before. Growth therefore ends with the first step that lowers the loss by less than this share.
+/// before. Growth therefore ends with the first step that lowers the loss by less than this share,
+/// which doubles with each step.
 constexpr double kGrowthGainMin = 0.02;
 
 std::uint32_t searched_finalists_max(const Portfolio& portfolio) {
@@ -110,8 +111,10 @@ class PilotResults {
 
   /// Returns the next larger version of the best listed candidate, if the last seems to underfit.
   [[nodiscard]] std::optional<std::uint32_t> candidate_to_grow() const {
-    if (steps_ == growth_step_count(portfolio_) ||
-        (steps_ > 0 && !clearly_beats(grown(steps_), {grown(steps_ - 1)}, kGrowthGainMin))) {
+    if (steps_ == growth_step_count(portfolio_) || (steps_ == 0 && is_limited_by_noise()) ||
+        (steps_ > 0 &&
+         !clearly_beats(
+             grown(steps_), {grown(steps_ - 1)}, kGrowthGainMin * (1U << (steps_ - 1))))) {
       return std::nullopt;
     }
     const std::vector<const FitRecord*>& fits = history_.candidates().at(grown(steps_)).folds;
@@ -161,6 +164,22 @@ class PilotResults {
           result.loss);
     };
     return std::ranges::min(listed_.candidates, {}, rank).candidate;
+  }
+
+  /// Returns whether candidates of very different sizes, given the same statistics, all come close
+  /// to the best loss on a large table. A still larger one is then unlikely to gain.
+  [[nodiscard]] bool is_limited_by_noise() const {
+    std::vector<double> losses;
+    for (const CandidateResult& result : listed_.candidates) {
+      if (learner_of(result.candidate) == learner_of(best_listed_) &&
+          portfolio_.candidate(result.candidate)->cross_inputs() ==
+              portfolio_.candidate(best_listed_)->cross_inputs()) {
+        losses.push_back(result.loss);
+      }
+    }
+    const double best = std::ranges::min(listed_.candidates, {}, &CandidateResult::loss).loss;
+    return growth_of(portfolio_) == Growth::kGradual && losses.size() > 1 &&
+           std::ranges::max(losses) < (1 + kGrowthGainMin) * best;
   }
 
   [[nodiscard]] std::string learner_of(std::uint32_t candidate) const {

@@ -71,8 +71,7 @@ double BatchKernel<T>::batch(const SampleRows<T>& samples,
                                   : negative_gradient == nullptr && samples.has_bins()};
   const auto forward_and_loss = [&](std::span<const std::uint32_t> part, const Dropout& mask) {
     if (is_compact) {
-      compact_->gather(
-          samples.compact_values(), part, parameters + layout_.size(), forward_.features());
+      compact_->gather(samples.compact(), part, parameters + layout_.size(), forward_.features());
     } else {
       gather(samples, part, sparsity.sums_by_parts);
     }
@@ -240,8 +239,7 @@ void BatchKernel<T>::sample_outputs(const SampleRows<T>& samples,
   if (compact_ == nullptr) {
     return GradientKernel<T>::sample_outputs(samples, rows, parameters, result);
   }
-  compact_outputs(
-      samples.compact_values(), rows, parameters, compact_->writes_differences(), result);
+  compact_outputs(samples.compact(), rows, parameters, compact_->writes_differences(), result);
 }
 
 template <class T>
@@ -252,22 +250,22 @@ void BatchKernel<T>::freeze(T* parameters) {
 }
 
 template <class T>
-void BatchKernel<T>::frozen_outputs(const float* values,
+void BatchKernel<T>::frozen_outputs(const CompactRows& from,
                                     std::span<const std::uint32_t> rows,
                                     const T* parameters,
                                     T* result) {
-  compact_outputs(values, rows, parameters, /*sums_by_parts=*/false, result);
+  compact_outputs(from, rows, parameters, /*sums_by_parts=*/false, result);
 }
 
 template <class T>
-void BatchKernel<T>::compact_outputs(const float* values,
+void BatchKernel<T>::compact_outputs(const CompactRows& from,
                                      std::span<const std::uint32_t> rows,
                                      const T* parameters,
                                      bool sums_by_parts,
                                      T* result) {
   GRADMILL_CHECK(!rows.empty() && rows.size() <= kMaxRowsPerPass);
   forward_.reserve(rows.size());
-  compact_->gather(values, rows, parameters + layout_.size(), forward_.features());
+  compact_->gather(from, rows, parameters + layout_.size(), forward_.features());
   forward_.run(
       parameters, rows.size(), {}, {.skips_zeros = true, .sums_by_parts = sums_by_parts}, compact_);
   copy_outputs(rows.size(), result);

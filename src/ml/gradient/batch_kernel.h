@@ -103,8 +103,8 @@ class BatchKernel final : public GradientKernel<T> {
   /// Precomputes in place what summation by parts needs for compact rows. Afterwards `parameters`
   /// are good only for frozen_outputs().
   void freeze(T* parameters);
-  /// Like sample_outputs(), for the given `rows` of the compact `values`.
-  void frozen_outputs(const float* values,
+  /// Like sample_outputs(), for the given `rows` of `from`.
+  void frozen_outputs(const CompactRows& from,
                       std::span<const std::uint32_t> rows,
                       const T* parameters,
                       T* result);
@@ -114,7 +114,7 @@ class BatchKernel final : public GradientKernel<T> {
               std::span<const std::uint32_t> rows,
               bool sums_by_parts);
   void gather_targets(const SampleRows<T>& samples, std::span<const std::uint32_t> rows);
-  void compact_outputs(const float* values,
+  void compact_outputs(const CompactRows& from,
                        std::span<const std::uint32_t> rows,
                        const T* parameters,
                        bool sums_by_parts,

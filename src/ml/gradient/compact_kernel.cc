@@ -26,12 +26,12 @@ AlignedArray<T> CompactKernel<T>::prepare(std::span<const T> flat) {
 }
 
 template <class T>
-void CompactKernel<T>::raw_outputs(const float* rows,
+void CompactKernel<T>::raw_outputs(const CompactRows& rows,
                                    std::size_t count,
                                    const T* prepared,
                                    T* result) {
   for (std::size_t first = 0; first < count; first += indices_.size()) {
-    layers_.frozen_outputs(rows + first * inputs_.row_width(),
+    layers_.frozen_outputs(rows.from(first),
                            {indices_.data(), std::min(indices_.size(), count - first)},
                            prepared,
                            result + first * topology_.outputs());

@@ -25,8 +25,8 @@ class CompactKernel {
   /// of the same topology and layout can share the result.
   [[nodiscard]] AlignedArray<T> prepare(std::span<const T> flat);
 
-  /// Writes the last layer's values for `rows`, [count, row width], to `result`, [count, outputs].
-  void raw_outputs(const float* rows, std::size_t count, const T* prepared, T* result);
+  /// Writes the last layer's values for the first `count` of `rows` to `result`, [count, outputs].
+  void raw_outputs(const CompactRows& rows, std::size_t count, const T* prepared, T* result);
 
  private:
   Topology topology_;

@@ -19,7 +19,7 @@ CompactInputs<T>::CompactInputs(const MemberSpec& spec, const Kernels& set)
       units_(spec.topology.units[1]),
       stride_(rounded_up(units_, kLanes<T>)) {
   const std::vector<FieldOffsets> offsets = spec.inputs.offsets();
-  if (offsets.back().input != spec.topology.features()) {
+  if (spec.inputs.dense_inputs() != spec.topology.features()) {
     throw invalid_input("the input layout does not match the topology");
   }
   for (std::size_t n = 0; n < spec.inputs.fields.size(); ++n) {
@@ -50,19 +50,18 @@ void CompactInputs<T>::export_parameters(const T* block, std::span<T> flat) cons
 }
 
 template <class T>
-void CompactInputs<T>::gather(const float* values,
+void CompactInputs<T>::gather(const CompactRows& from,
                               std::span<const std::uint32_t> rows,
                               const T* block,
                               const UnitPanels<T>& inputs) {
   const FlushSubnormals flush;
-  expander_.expand(
-      {values, block + embedding_rows_ * stride_, training_.row_statistics}, rows, inputs);
+  expander_.expand(from, block + embedding_rows_ * stride_, rows, inputs);
   tokens_.resize(std::max(tokens_.size(), rows.size() * slots_per_row_));
   starts_.assign(1, 0);
   for (const std::uint32_t row : rows) {
     starts_.push_back(starts_.back());
     for (const auto& [field, at] : embedded_) {
-      append_tokens(field, values + row * row_width_ + at.value, at.embedding);
+      append_tokens(field, from.values + row * row_width_ + at.value, at.embedding);
     }
   }
 }

@@ -22,7 +22,6 @@ class CompactInputs {
  public:
   /// What distinguishes a training step from inference, for which the defaults stand.
   struct Training {
-    const float* row_statistics = nullptr;  ///< See CompactRows.
     double category_dropout = 0;
     double text_dropout = 0;
     SplitMix64 random{0};                        ///< Decides which tokens are dropped.
@@ -43,8 +42,8 @@ class CompactInputs {
   [[nodiscard]] bool has_embeddings() const { return embedding_rows_ > 0; }
   void set_training(const Training& training) { training_ = training; }
 
-  /// Starts a pass over the given `rows` of `values` and writes their dense inputs.
-  void gather(const float* values,
+  /// Starts a pass over the given `rows` of `from` and writes their dense inputs.
+  void gather(const CompactRows& from,
               std::span<const std::uint32_t> rows,
               const T* block,
               const UnitPanels<T>& inputs);

@@ -15,6 +15,7 @@ InputExpander<T>::InputExpander(const InputLayout& layout, const Kernels& set)
       row_width_(layout.row_width()),
       inputs_(layout.dense_inputs()),
       field_statistics_(layout.statistics),
+      cross_inputs_(layout.cross_inputs),
       inverse_clip_(T(1) / layout.clip),
       stride_(row_stride<T>(inputs_ + kLanes<T>)),
       strip_(kLanes<T> * stride_) {
@@ -25,8 +26,7 @@ InputExpander<T>::InputExpander(const InputLayout& layout, const Kernels& set)
     if (layout.inputs_of(field) == 0) {
       continue;
     }
-    Field& added = fields_.emplace_back(Field{field, offsets[n], row_statistics_});
-    row_statistics_ += field.has_statistics() ? field_statistics_ : 0;
+    Field& added = fields_.emplace_back(Field{field, offsets[n]});
     if (field.encoding != InputEncoding::kNumber || field.edges.empty()) {
       continue;
     }
@@ -45,7 +45,8 @@ InputExpander<T>::InputExpander(const InputLayout& layout, const Kernels& set)
 }
 
 template <class T>
-void InputExpander<T>::expand(const CompactRows<T>& from,
+void InputExpander<T>::expand(const CompactRows& from,
+                              const T* tables,
                               std::span<const std::uint32_t> rows,
                               UnitPanels<T> to) {
   while (!rows.empty()) {
@@ -53,7 +54,12 @@ void InputExpander<T>::expand(const CompactRows<T>& from,
     std::fill_n(strip_.data(), count * stride_, T(0));
     // The order matters: the padding of a number's bins overwrites later inputs with zeros.
     for (const Field& field : fields_) {
-      expand_field(field, from, rows.first(count));
+      expand_field(field, from, tables, rows.first(count));
+    }
+    for (std::size_t k = 0; k < count && cross_inputs_ > 0; ++k) {
+      std::copy_n(from.cross_inputs + rows[k] * from.cross_width,
+                  cross_inputs_,
+                  strip_.data() + k * stride_ + inputs_ - cross_inputs_);
     }
     table_.store_inputs(to, strip_.data(), stride_, inputs_, count, writes_differences_);
     to.at += count * to.row;
@@ -63,7 +69,8 @@ void InputExpander<T>::expand(const CompactRows<T>& from,
 
 template <class T>
 void InputExpander<T>::expand_field(const Field& placed,
-                                    const CompactRows<T>& from,
+                                    const CompactRows& from,
+                                    const T* tables,
                                     std::span<const std::uint32_t> rows) {
   const InputField& field = placed.field;
   const auto values = [&](std::size_t k) {
@@ -89,13 +96,8 @@ void InputExpander<T>::expand_field(const Field& placed,
     }
   } else if (field.has_statistics()) {
     for (std::size_t k = 0; k < rows.size(); ++k) {
-      if (from.row_statistics != nullptr) {
-        const std::size_t at = rows[k] * row_statistics_ + placed.statistic;
-        std::copy_n(from.row_statistics + at, field_statistics_, to + k * stride_);
-      } else {
-        const std::size_t at = placed.at.table + field.id_of(*values(k)) * field_statistics_;
-        std::copy_n(from.tables + at, field_statistics_, to + k * stride_);
-      }
+      const std::size_t at = placed.at.table + field.id_of(*values(k)) * field_statistics_;
+      std::copy_n(tables + at, field_statistics_, to + k * stride_);
     }
   } else {
     for (std::size_t k = 0; k < rows.size(); ++k) {

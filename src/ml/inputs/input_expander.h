@@ -12,15 +12,6 @@
 
 namespace gradmill::ml {
 
-/// Compact rows and their target statistics. Owns nothing.
-template <class T>
-struct CompactRows {
-  const float* values = nullptr;  ///< [rows, row width].
-  const T* tables = nullptr;      ///< See InputLayout::statistics_size().
-  /// If not null, replaces the tables; see TargetStatistics::rows.
-  const float* row_statistics = nullptr;
-};
-
 /// Computes the dense inputs of an InputLayout, a few rows at a time. Not thread-safe.
 template <class T>
 class InputExpander {
@@ -31,20 +22,24 @@ class InputExpander {
   /// for BatchKernel's summation by parts.
   [[nodiscard]] bool writes_differences() const { return writes_differences_; }
 
-  /// Writes the inputs of row rows[k] of `from` to row k of `to`.
-  void expand(const CompactRows<T>& from, std::span<const std::uint32_t> rows, UnitPanels<T> to);
+  /// Writes the inputs of row rows[k] of `from` to row k of `to`. `tables` has
+  /// InputLayout::statistics_size() values.
+  void expand(const CompactRows& from,
+              const T* tables,
+              std::span<const std::uint32_t> rows,
+              UnitPanels<T> to);
 
  private:
   struct Field {
     InputField field;
     FieldOffsets at;
-    std::size_t statistic = 0;  // Its offset in a row of CompactRows::row_statistics.
-    AlignedArray<T> edges{};    // See NumberEncoding.
+    AlignedArray<T> edges{};  // See NumberEncoding.
     AlignedArray<T> slopes{};
   };
 
   void expand_field(const Field& placed,
-                    const CompactRows<T>& from,
+                    const CompactRows& from,
+                    const T* tables,
                     std::span<const std::uint32_t> rows);
 
   const KernelTable<T>& table_;
@@ -52,7 +47,7 @@ class InputExpander {
   std::size_t row_width_;
   std::size_t inputs_;
   std::size_t field_statistics_;
-  std::size_t row_statistics_ = 0;
+  std::size_t cross_inputs_;
   T inverse_clip_;
   bool writes_differences_ = false;
   std::size_t stride_;

@@ -19,18 +19,24 @@ std::vector<ColumnRelevance> column_relevance(const InputLayout& layout,
   const std::size_t quantiles = std::clamp<std::size_t>(rows / 100, 3, 16);
   const std::vector<FieldOffsets> offsets = layout.offsets();
   std::vector<ColumnRelevance> columns;
+  const auto add = [&](const RowGroups& groups, std::size_t inputs) {
+    const ExplainedVariance explained = labels.explained_by(groups);
+    const double degrees = explained.groups - 1;
+    const double chance = (degrees + 2 * std::sqrt(2 * degrees)) / labels.effective_rows();
+    const double share = degrees > 0 ? explained.squares / labels.total_squares() : 0;
+    columns.push_back({std::max(0.0, share - chance), inputs});
+  };
   for (std::size_t n = 0; n < layout.fields.size(); ++n) {
     const InputField& field = layout.fields[n];
     const std::size_t inputs = layout.inputs_of(field);
     const bool is_id = field.has_statistics() || field.encoding == InputEncoding::kOneHot;
     for (std::size_t at = offsets[n].value; at < offsets[n + 1].value && inputs > 0; ++at) {
-      const ExplainedVariance explained =
-          labels.explained_by(is_id ? labels.by_id(field, at) : labels.by_quantile(at, quantiles));
-      const double degrees = explained.groups - 1;
-      const double chance = (degrees + 2 * std::sqrt(2 * degrees)) / labels.effective_rows();
-      const double share = degrees > 0 ? explained.squares / labels.total_squares() : 0;
-      columns.push_back({std::max(0.0, share - chance), inputs / field.width});
+      add(is_id ? labels.by_id(field, at) : labels.by_quantile(at, quantiles),
+          inputs / field.width);
     }
+  }
+  for (std::size_t n = 0; n < layout.cross_inputs; ++n) {
+    add(labels.by_quantile(layout.row_width() + n, quantiles), 1);
   }
   return columns;
 }

@@ -9,8 +9,7 @@ template <class T>
 LabelVariance::LabelVariance(const SampleRows<T>& samples,
                              std::span<const std::uint32_t> rows,
                              std::size_t outputs)
-    : values_(samples.compact_values()),
-      row_width_(samples.features()),
+    : values_(samples.compact()),
       rows_(rows),
       columns_(samples.target_count() == 0 && outputs == 2 ? 1 : outputs),
       labels_(rows.size() * columns_) {
@@ -85,7 +84,7 @@ void LabelVariance::centre(std::size_t column) {
 RowGroups LabelVariance::by_id(const InputField& field, std::size_t value) const {
   RowGroups groups(rows_.size());
   for (std::size_t n = 0; n < groups.size(); ++n) {
-    groups[n] = field.id_of(values_[rows_[n] * row_width_ + value]);
+    groups[n] = field.id_of(values_.from(rows_[n]).values[value]);
   }
   return groups;
 }
@@ -93,7 +92,8 @@ RowGroups LabelVariance::by_id(const InputField& field, std::size_t value) const
 RowGroups LabelVariance::by_quantile(std::size_t value, std::size_t bins) const {
   std::vector<float> numbers(rows_.size());
   for (std::size_t n = 0; n < numbers.size(); ++n) {
-    numbers[n] = values_[rows_[n] * row_width_ + value];
+    const CompactRows row = values_.from(rows_[n]);
+    numbers[n] = value < row.width ? row.values[value] : row.cross_inputs[value - row.width];
   }
   std::vector<float> sorted = numbers;
   std::sort(sorted.begin(), sorted.end());
@@ -107,30 +107,20 @@ RowGroups LabelVariance::by_quantile(std::size_t value, std::size_t bins) const 
   return groups;
 }
 
-GroupSums LabelVariance::sums(const RowGroups& groups, std::size_t count) const {
-  GroupSums result = {std::vector<double>(count), std::vector<double>(count * columns_)};
+ExplainedVariance LabelVariance::explained_by(const RowGroups& groups) const {
+  std::vector<double> counts(std::size_t{std::ranges::max(groups)} + 1);
+  std::vector<double> sums(counts.size() * columns_);
   for (std::size_t n = 0; n < groups.size(); ++n) {
-    if (groups[n] < count) {
-      result.counts[groups[n]] += weights_[n];
-      for (std::size_t column = 0; column < columns_; ++column) {
-        result.sums[groups[n] * columns_ + column] += weights_[n] * labels_[n * columns_ + column];
-      }
+    counts[groups[n]] += weights_[n];
+    for (std::size_t column = 0; column < columns_; ++column) {
+      sums[groups[n] * columns_ + column] += weights_[n] * labels_[n * columns_ + column];
     }
   }
-  return result;
-}
-
-ExplainedVariance LabelVariance::explained_by(const RowGroups& groups) const {
-  return sums(groups, std::size_t{*std::max_element(groups.begin(), groups.end())} + 1).explained();
-}
-
-ExplainedVariance GroupSums::explained() const {
-  const std::size_t columns = sums.size() / counts.size();
   ExplainedVariance variance;
   for (std::size_t group = 0; group < counts.size(); ++group) {
     if (counts[group] > 0) {
       ++variance.groups;
-      for (const double sum : std::span(sums).subspan(group * columns, columns)) {
+      for (const double sum : std::span(sums).subspan(group * columns_, columns_)) {
         variance.squares += sum * sum / counts[group];
       }
     }

@@ -19,14 +19,6 @@ struct ExplainedVariance {
   double groups = 0;   ///< The number of groups that have rows.
 };
 
-/// The weighted row counts and label sums of groups.
-struct GroupSums {
-  std::vector<double> counts;  ///< [groups].
-  std::vector<double> sums;    ///< [groups, columns].
-
-  [[nodiscard]] ExplainedVariance explained() const;
-};
-
 /// The labels of some compact rows as centred columns: class indicators (only the second one for
 /// two classes), or for regression rank / rows, which heavy tails cannot dominate. Sample weights
 /// are scaled to sum to effective_rows(), so that significance tests remain valid. The
@@ -40,19 +32,17 @@ class LabelVariance {
 
   /// Returns the training rows' indices in the samples. Everything else is indexed like this list.
   [[nodiscard]] std::span<const std::uint32_t> rows() const { return rows_; }
-  [[nodiscard]] std::size_t columns() const { return columns_; }
   /// Returns Kish's effective sample size, which is the number of rows without weights.
   [[nodiscard]] double effective_rows() const { return effective_rows_; }
   [[nodiscard]] double total_squares() const { return total_squares_; }
 
   /// Groups the rows by the id at position `value` of a row.
   [[nodiscard]] RowGroups by_id(const InputField& field, std::size_t value) const;
-  /// Groups the rows by `bins` quantiles of the number at position `value`. The least number has a
-  /// group of its own, so that rare non-zero values are still told from zero.
+  /// Groups the rows by `bins` quantiles of the number at position `value`, where the cross inputs
+  /// follow the row. The least number has a group of its own, so that rare non-zero values are
+  /// still told from zero.
   [[nodiscard]] RowGroups by_quantile(std::size_t value, std::size_t bins) const;
 
-  /// Returns the sums of `count` groups. Rows with a larger number are left out.
-  [[nodiscard]] GroupSums sums(const RowGroups& groups, std::size_t count) const;
   [[nodiscard]] ExplainedVariance explained_by(const RowGroups& groups) const;
 
  private:
@@ -60,8 +50,7 @@ class LabelVariance {
   void set_ranks(std::size_t column);
   void centre(std::size_t column);
 
-  const float* values_;
-  std::size_t row_width_;
+  CompactRows values_;
   std::span<const std::uint32_t> rows_;
   std::size_t columns_;
   std::vector<double> labels_;   // [rows, columns_]

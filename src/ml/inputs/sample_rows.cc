@@ -41,6 +41,7 @@ SampleRows<T>::SampleRows(const BorrowedShard& shard,
 
 template <class T>
 void SampleRows<T>::keep_compact(const BorrowedShard& shard) {
+  cross_inputs_ = shard.cross_inputs;
   const auto* const floats = std::get_if<const float*>(&shard.values);
   if (floats != nullptr && shard.owner != nullptr) {
     borrowed_ = std::shared_ptr<const float>(shard.owner, *floats);

@@ -7,6 +7,7 @@
 #include <span>
 #include <vector>
 
+#include "ml/input_layout.h"
 #include "ml/link.h"
 #include "ml/numerics/aligned.h"
 #include "ml/shard.h"
@@ -41,14 +42,18 @@ class SampleRows {
   [[nodiscard]] const float* compact_values() const {
     return borrowed_ != nullptr ? borrowed_.get() : compact_.data();
   }
-  /// See Shard::blocks.
-  [[nodiscard]] std::uint32_t block(std::uint32_t row, std::uint32_t folds) const {
-    return (blocks_.empty() ? row : blocks_[row]) % (2 * folds);
+  [[nodiscard]] CompactRows compact() const {
+    if (cross_inputs_ == nullptr) {
+      return {compact_values(), features_};
+    }
+    return {compact_values(),
+            features_,
+            reinterpret_cast<const float*>(cross_inputs_->data()),
+            cross_inputs_->size() / sizeof(float) / rows_};
   }
-  /// Returns whether a fit with this FitSpec::fold holds out the row.
+  /// Returns whether a fit with this FitSpec::fold holds out the row; see Shard::blocks.
   [[nodiscard]] bool is_held_out(std::uint32_t row, std::uint32_t fold, std::uint32_t folds) const {
-    return fold < folds ? block(row, folds) % folds == fold
-                        : !blocks_.empty() && blocks_[row] >= 2 * folds;
+    return ml::is_held_out(blocks_.empty() ? row % (2 * folds) : blocks_[row], fold, folds);
   }
   [[nodiscard]] const std::int32_t* labels() const { return labels_.data(); }
   /// Returns the number of regression targets per row, or 0 for classification.
@@ -98,6 +103,7 @@ class SampleRows {
   Standardization target_moments_;
   std::shared_ptr<const float> borrowed_;
   std::vector<float> compact_;
+  SharedBytes cross_inputs_;
   bool has_bins_ = false;
 };
 

@@ -1,7 +1,9 @@
 #include "ml/numerics/exact_math.h"
 
 #include <algorithm>
+#include <bit>
 #include <cmath>
+#include <cstdint>
 #include <type_traits>
 
 #include "ml/numerics/cpu_dispatch.h"
@@ -11,8 +13,9 @@ namespace gradmill::ml {
 // Scalar versions of the algorithms in kernel/lane_math.h. IEEE 754 fixes the result of every
 // operation used here, including std::fma.
 
-GRADMILL_CPU_DISPATCH("fma")
-double exact_exp(double x) {
+namespace {
+
+[[gnu::always_inline]] inline double exp_of(double x) {
   // Polynomial coefficients of 2^r on [-1/2, 1/2], starting at r^1.
   constexpr double kExp2[] = {0.69314718055994529,
                               0.24022650695910097,
@@ -27,14 +30,32 @@ double exact_exp(double x) {
                               4.4549605981865186e-10};
   constexpr double kLog2E = 1.44269504088896340736;
   constexpr double kLeast = -700;
-  x = std::max(x, kLeast);
+  constexpr double kOverflow = 710;
+  x = std::min(std::max(x, kLeast), kOverflow);
   const double whole = std::nearbyint(x * kLog2E);
   const double r = std::fma(x, kLog2E, -whole);
   double sum = 0;
+#pragma GCC unroll 16
   for (std::size_t k = std::extent_v<decltype(kExp2)>; k-- > 0;) {
     sum = std::fma(sum, r, kExp2[k]);
   }
-  return std::ldexp(std::fma(sum, r, 1.0), static_cast<int>(whole));
+  // Like std::ldexp, which would take longer than all the rest. The sum has the biased exponent in
+  // its lowest bits.
+  const auto power =
+      std::bit_cast<double>(std::bit_cast<std::uint64_t>(whole + (0x1p52 + 1023)) << 52U);
+  return std::fma(sum, r, 1.0) * power;
+}
+
+}  // namespace
+
+GRADMILL_CPU_DISPATCH("fma")
+double exact_exp(double x) { return exp_of(x); }
+
+GRADMILL_CPU_DISPATCH("fma")
+void exact_exp(std::span<double> values) {
+  for (double& value : values) {
+    value = exp_of(value);
+  }
 }
 
 GRADMILL_CPU_DISPATCH("fma")

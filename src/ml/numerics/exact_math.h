@@ -8,6 +8,8 @@ namespace gradmill::ml {
 
 /// Returns exp(x) for x <= 700 with a relative error of about 1e-13. Clamps x to at least -700.
 [[nodiscard]] double exact_exp(double x);
+/// Applies it in place, several times faster than one value at a time.
+void exact_exp(std::span<double> values);
 
 /// Returns log(y) for a positive normal number y, accurate to a few units in the last place.
 [[nodiscard]] double exact_log(double y);

@@ -67,13 +67,13 @@ TrainingResult BatchTrainer<T>::train(const TrainingConfig& rule,
 template <class T>
 void BatchTrainer<T>::start(const TrainingConfig& rule,
                             std::span<const T> parameters,
-                            FittedInputs fitted) {
+                            std::span<const float> relevance) {
   if (!unflatten(parameters, block_.span())) {
     throw invalid_input("the weights do not match the topology");
   }
   optimizer_.start(rule);
   if (inputs_) {
-    compact_ = std::make_unique<CompactTraining<T>>(rule, *inputs_, std::move(fitted));
+    compact_ = std::make_unique<CompactTraining<T>>(rule, *inputs_, relevance);
   }
 }
 

@@ -64,7 +64,9 @@ class BatchTrainer {
                                      const std::stop_token& stop);
 
   /// Loads `parameters` and resets the optimiser.
-  void start(const TrainingConfig& rule, std::span<const T> parameters, FittedInputs fitted = {});
+  void start(const TrainingConfig& rule,
+             std::span<const T> parameters,
+             std::span<const float> relevance = {});
   /// Takes mini-batch steps from the current state. `stop` may interrupt a step, which is then not
   /// reported and leaves the state unspecified.
   void run_steps(const TrainingConfig& rule,

@@ -10,23 +10,20 @@ namespace gradmill::ml {
 template <class T>
 CompactTraining<T>::CompactTraining(const TrainingConfig& rule,
                                     CompactInputs<T>& inputs,
-                                    FittedInputs fitted)
+                                    std::span<const float> relevance)
     : inputs_(inputs),
-      row_statistics_(std::move(fitted.row_statistics)),
       embedding_rate_(rule.embedding_rate),
       category_dropout_(rule.category_dropout),
       text_dropout_(rule.text_dropout),
       embeddings_(rule.inputs.embedding_rows(), rule.topology.units[1], kernels()),
-      scales_(rule, fitted.relevance, kernels()) {}
+      scales_(rule, relevance, kernels()) {}
 
 template <class T>
 void CompactTraining<T>::begin_step(const Dropout& dropout) {
-  inputs_.set_training(
-      {.row_statistics = row_statistics_.empty() ? nullptr : row_statistics_.data(),
-       .category_dropout = category_dropout_,
-       .text_dropout = text_dropout_,
-       .random = SplitMix64(dropout.step_seed()),
-       .optimizer = &embeddings_});
+  inputs_.set_training({.category_dropout = category_dropout_,
+                        .text_dropout = text_dropout_,
+                        .random = SplitMix64(dropout.step_seed()),
+                        .optimizer = &embeddings_});
 }
 
 template <class T>

@@ -12,18 +12,14 @@
 
 namespace gradmill::ml {
 
-/// What training needs from the labels besides the parameters. Either vector may be empty.
-struct FittedInputs {
-  std::vector<float> row_statistics{};  ///< See TargetStatistics::rows.
-  std::vector<float> relevance{};       ///< See input_relevance().
-};
-
 /// Trains the embeddings and input scales during one task. Not thread-safe.
 template <class T>
 class CompactTraining {
  public:
-  /// `inputs` must outlive this object.
-  CompactTraining(const TrainingConfig& rule, CompactInputs<T>& inputs, FittedInputs fitted);
+  /// `inputs` must outlive this object. `relevance` is from input_relevance(), or empty.
+  CompactTraining(const TrainingConfig& rule,
+                  CompactInputs<T>& inputs,
+                  std::span<const float> relevance);
 
   /// Puts the input stage into training mode for the step of `dropout`.
   void begin_step(const Dropout& dropout);
@@ -39,7 +35,6 @@ class CompactTraining {
 
  private:
   CompactInputs<T>& inputs_;
-  std::vector<float> row_statistics_;
   double embedding_rate_;
   double category_dropout_;
   double text_dropout_;

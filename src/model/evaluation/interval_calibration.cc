@@ -7,6 +7,7 @@
 #include <numeric>
 
 #include "base/binary_codec.h"
+#include "ml/crosses/cell_sums.h"
 #include "ml/learners/mlp/mlp_learner.h"
 #include "model/evaluation/difficulty.h"
 #include "model/evaluation/prediction_intervals.h"
@@ -20,7 +21,7 @@ constexpr std::size_t kDifficultyRowsMin = 200;
 constexpr std::size_t kDifficultyRowsMax = 8000;
 // These bound the work, and the size of the model's header.
 constexpr std::uint32_t kDifficultyInputsMax = 512;
-constexpr std::size_t kDifficultyStatisticsMax = 8192;
+constexpr std::size_t kDifficultyCategoriesMax = 4096;
 
 /// Adds an input whose values have the given mean and deviation.
 void add_difficulty_column(Difficulty& to, std::size_t column, double mean, double deviation) {
@@ -36,7 +37,8 @@ class DifficultyFitter {
   explicit DifficultyFitter(const JobSpecification& specification)
       : specification_(specification), problem_(specification.learner()->problem()) {
     difficulty_.powers.resize(problem_.outputs);
-    layout_.statistics = problem_.outputs + 1;
+    crosses_.folds = 2;  // The halves.
+    crosses_.labels.assign(problem_.outputs, {.center = 1, .scale = 4});
   }
 
   /// Returns nullopt if there are too few rows, or if the intervals would not improve.
@@ -49,8 +51,11 @@ class DifficultyFitter {
     add_features();
     split_in_halves(read_rows(load));
     outputs_.resize(targets_.size());
-    if (2 * std::min(halves_[0].size(), halves_[1].size()) < kDifficultyRowsMin || !cross_fit(0) ||
-        !cross_fit(1)) {
+    if (2 * std::min(halves_[0].size(), halves_[1].size()) < kDifficultyRowsMin) {
+      return std::nullopt;
+    }
+    count_categories();
+    if (!cross_fit(0) || !cross_fit(1)) {
       return std::nullopt;
     }
     for (std::size_t target = 0; target < problem_.outputs; ++target) {
@@ -148,28 +153,49 @@ class DifficultyFitter {
     const ml::Standardization& known = problem_.standardization;
     const bool is_standard = is_compact || known.empty();
     std::size_t inputs = layout_.dense_inputs();
-    std::size_t statistics = 0;
+    std::size_t categories = problem_.outputs <= ml::kCrossLabelsMax ? 0 : kDifficultyCategoriesMax;
     std::size_t end = 0;
     for (ml::InputField& field : all.fields) {
       end += field.width;
       field.edges.clear();
-      field.encoding = field.encoding == kEmbedding ? kStatistics : field.encoding;
-      const std::size_t table_size =
-          field.has_statistics() ? (std::size_t{field.vocabulary} + 1) * layout_.statistics : 0;
+      const bool is_cross = field.encoding == kEmbedding;
+      const std::size_t added = is_cross ? crosses_.inputs_per_cross() : layout_.inputs_of(field);
       if (field.encoding == kBag || field.encoding == kCode ||
-          inputs + layout_.inputs_of(field) > kDifficultyInputsMax ||
-          statistics + table_size > kDifficultyStatisticsMax) {
+          inputs + added > kDifficultyInputsMax ||
+          (is_cross && categories + field.vocabulary > kDifficultyCategoriesMax)) {
         continue;
       }
-      inputs += layout_.inputs_of(field);
-      statistics += table_size;
+      inputs += added;
+      if (is_cross) {
+        categories += field.vocabulary;
+        crosses_.crosses.push_back(
+            {{{.position = layout_.row_width(), .levels = field.vocabulary + 1}}});
+        layout_.cross_inputs += crosses_.inputs_per_cross();
+        field.encoding = kIgnored;
+      }
       layout_.fields.push_back(field);
       for (std::size_t n = end - field.width; n < end; ++n) {
         add_difficulty_column(
             difficulty_, n, is_standard ? 0 : known.mean[n], is_standard ? 1 : known.deviation[n]);
       }
     }
-    layout_.statistics = statistics > 0 ? layout_.statistics : 0;
+    crosses_.row_width = layout_.row_width();
+  }
+
+  /// Sums the targets of both halves by category.
+  void count_categories() {
+    if (layout_.cross_inputs > 0) {
+      const std::array shards = {shard_of(halves_[0]), shard_of(halves_[1])};
+      const std::string counts = ml::count_cells(crosses_, {{shards[0], shards[1]}});
+      cell_sums_ = ml::merge_cells(crosses_, 0, crosses_.crosses.size(), {{counts}});
+      difficulty_.network.crosses = tables_without(std::nullopt);
+    }
+  }
+
+  [[nodiscard]] ml::CrossTablesPtr tables_without(std::optional<std::uint32_t> half) const {
+    return cell_sums_.empty() ? nullptr
+                              : std::make_shared<const ml::CrossTables>(
+                                    ml::cross_tables({{cell_sums_}}, layout_.cross_inputs, half));
   }
 
   /// Sets the inputs of the sample, and returns its rows by block; see ml::Shard::blocks.
@@ -209,7 +235,7 @@ class DifficultyFitter {
       const std::size_t half = halves_[1].size() < halves_[0].size() ? 1 : 0;
       for (const std::size_t row : rows) {
         halves_[half].push_back(row);
-        blocks_[row] = static_cast<std::uint8_t>(counts[half] % 4);
+        blocks_[row] = static_cast<std::uint8_t>(counts[half] % 2 * 2 + half);
       }
       ++counts[half];
     }
@@ -258,7 +284,13 @@ class DifficultyFitter {
     const ml::MlpLearner learner(network_config());
     const ml::Shard own = shard_of(halves_[half]);
     const ml::FitSpec spec = {.fold = half, .refit_epoch = learner.config().epochs};
-    const std::string record = learner.fit(learner.prepare(own), {spec}, "", {}).training.delta;
+    ml::BorrowedShard training = own;
+    if (!cell_sums_.empty()) {
+      training.cross_inputs =
+          share_bytes(ml::cross_fitted_inputs({{cell_sums_}}, training, 1 - half));
+    }
+    const std::string record =
+        learner.fit(learner.prepare(training), {spec}, "", {}).training.delta;
     if (!ml::fit_record_defect(record, learner, spec).empty()) {
       return false;
     }
@@ -269,7 +301,7 @@ class DifficultyFitter {
     const std::vector<std::size_t>& rows = halves_[1 - half];
     const ml::Shard other = shard_of(rows);
     std::vector<double> outputs(other.targets.size());
-    ml::Predictor(learner.problem(), {&member, 1})
+    ml::Predictor(learner.problem(), {&member, 1}, tables_without(1 - half))
         .predict_outputs(
             {other.rows, other.features, std::get<std::vector<float>>(other.values).data()},
             outputs.data());
@@ -308,6 +340,8 @@ class DifficultyFitter {
   const ml::Problem problem_;
   Difficulty difficulty_;
   ml::InputLayout layout_;
+  ml::CrossPlan crosses_;
+  std::string cell_sums_;
   ml::HeldOut sample_;
   std::array<std::vector<std::size_t>, 2> halves_;  // Indices into the sample.
   // These are row-major, in the order of the sample.

@@ -37,6 +37,14 @@ LeaderboardEntry leaderboard_entry(const ml::Learner& learner, const ml::Candida
   return entry;
 }
 
+/// Returns whether `learner` reads the statistics of a combination of columns, which come last.
+bool reads_crosses(const EnsemblePlan& plan, const ml::Learner& learner) {
+  const ml::Problem& problem = learner.problem();
+  const std::size_t labels = problem.class_count() == 2 ? 1 : problem.outputs;
+  const auto singles = static_cast<std::size_t>(std::ranges::count(plan.cross_names, ""));
+  return learner.cross_inputs() > singles * (labels + 1);
+}
+
 /// Scores the median of each target. It is the fairer constant if large errors are discounted.
 Metrics median_baseline(const ml::HeldOut& sample, std::size_t targets) {
   const std::size_t rows = sample.rows.size();
@@ -118,8 +126,9 @@ Leaderboard make_leaderboard(const JobSpecification& specification,
   const std::vector<ml::FitRecord> fits = fit_records(results);
   const ml::CompletedFits history(plan->portfolio, fits);
   for (const ml::CandidateResult& result : candidates) {
-    LeaderboardEntry& entry = board.candidates.emplace_back(
-        leaderboard_entry(*plan->portfolio.candidate(result.candidate), result));
+    const ml::LearnerPtr learner = plan->portfolio.candidate(result.candidate);
+    LeaderboardEntry& entry = board.candidates.emplace_back(leaderboard_entry(*learner, result));
+    entry.settings += reads_crosses(*plan, *learner) ? " crosses" : "";
     if (result.weight == 1 && plan->validation.empty()) {
       entry.score = board.score;
     } else {  // Without members, it is measured out of fold.

@@ -165,7 +165,9 @@ Measurement measure_with(const ml::Decision& decision,
     rows += formats::view_shard(*load(shard).bytes).rows;
   }
   RowScorer scorer(specification, decision, rows);
-  ml::Predictor predictor(specification.learner()->problem(), trained.members);
+  ml::Predictor predictor(specification.learner()->problem(),
+                          trained.members,
+                          trained_crosses(specification, trained.members, load));
   for (std::size_t n = 0; n < shards.size(); ++n) {
     scorer.add_shard(formats::view_shard(*load(shards[n]).bytes), n, predictor, stop);
   }

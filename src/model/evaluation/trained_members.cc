@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <iterator>
 
+#include "ml/crosses/cell_sums.h"
+
 namespace gradmill::evaluation {
 
 std::vector<ml::FitRecord> fit_records(std::span<const Blob> results) {
@@ -23,6 +25,26 @@ TrainedMembers trained_members(const JobSpecification& specification,
   TrainedMembers trained = {.selection = ml::select_ensemble(plan->portfolio, fits)};
   trained.members = ml::assemble_ensemble(plan->portfolio, fits, trained.selection);
   return trained;
+}
+
+ml::CrossTablesPtr trained_crosses(const JobSpecification& specification,
+                                   std::span<const ml::WeightedMember> members,
+                                   const BlobLoader& load,
+                                   std::optional<std::uint32_t> held_out) {
+  const std::uint32_t inputs = ml::cross_inputs_of(members);
+  if (inputs == 0) {
+    return nullptr;
+  }
+  std::vector<Blob> blobs;
+  std::vector<std::string_view> sums;
+  for (const BlobRef& ref : specification.ensemble()->cell_sums) {
+    sums.push_back(*blobs.emplace_back(load(ref)).bytes);
+  }
+  auto tables = std::make_shared<const ml::CrossTables>(ml::cross_tables(sums, inputs, held_out));
+  for (const ml::CrossTable& table : tables->tables) {
+    ml::check_keys(table.keys, specification.learner()->problem().row_width);
+  }
+  return tables;
 }
 
 std::optional<ml::TrainedBackbone> trained_backbone(const JobSpecification& specification,

@@ -5,6 +5,8 @@
 #include <vector>
 
 #include "base/blob.h"
+#include "base/blob_loader.h"
+#include "ml/crosses/cross_tables.h"
 #include "ml/ensemble/portfolio.h"
 #include "protocol/job_specification.h"
 
@@ -22,6 +24,13 @@ struct TrainedMembers {
 /// if they cannot belong to the job.
 [[nodiscard]] TrainedMembers trained_members(const JobSpecification& specification,
                                              std::span<const Blob> results);
+
+/// Returns the tables that `members` need, or null if they need none; see ml::cross_tables().
+/// Errors of `load` propagate.
+[[nodiscard]] ml::CrossTablesPtr trained_crosses(const JobSpecification& specification,
+                                                 std::span<const ml::WeightedMember> members,
+                                                 const BlobLoader& load,
+                                                 std::optional<std::uint32_t> held_out = {});
 
 /// Returns the network that the job has trained below its members, if any. It views `results`.
 [[nodiscard]] std::optional<ml::TrainedBackbone> trained_backbone(

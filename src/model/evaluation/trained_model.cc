@@ -208,6 +208,20 @@ std::map<std::string, std::string> job_metadata(const JobSpecification& specific
   return metadata;
 }
 
+/// Returns the first strings of a JSON list in the metadata, or none if it is malformed.
+std::vector<std::string> stored_lines(const formats::ModelFile& model, const std::string& key) try {
+  constexpr std::size_t kLinesMax = 100;
+  auto lines = formats::parse_strict_json("{\"all\":" + model.metadata_value(key) + '}', key)
+                   .at("all")
+                   .get<std::vector<std::string>>();
+  lines.resize(std::min(lines.size(), kLinesMax));
+  return lines;
+} catch (const Error&) {
+  return {};
+} catch (const nlohmann::json::exception&) {
+  return {};
+}
+
 std::string unstable_training_warning(double last, double best, bool keeps_best) {
   return encoded_warning(
       "unstable_training",
@@ -244,6 +258,21 @@ formats::ModelFile trained_model(const JobSpecification& specification,
     model.metadata[kDifficultyKey] = outcome.intervals.difficulty;
   }
   return model;
+}
+
+void add_crosses(const JobSpecification& specification,
+                 const BlobLoader& load,
+                 formats::ModelFile& model) {
+  model.crosses = trained_crosses(specification, model.members, load);
+  if (model.crosses == nullptr) {
+    return;
+  }
+  std::vector<std::string> names = specification.ensemble()->cross_names;
+  names.resize(model.crosses->tables.size());
+  std::erase(names, "");
+  if (!names.empty()) {
+    model.metadata["cross_names"] = nlohmann::json(names).dump();
+  }
 }
 
 formats::ModelFile untrained_model(const JobSpecification& specification) {
@@ -286,21 +315,20 @@ Metrics stored_metrics(const formats::ModelFile& model) try {
   return {};
 }
 
-std::vector<std::string> stored_warnings(const formats::ModelFile& model) try {
-  constexpr std::size_t kLinesMax = 100;
-  auto lines =
-      formats::parse_strict_json("{\"all\":" + model.metadata_value("warnings") + '}', "warnings")
-          .at("all")
-          .get<std::vector<std::string>>();
-  lines.resize(std::min(lines.size(), kLinesMax));
+std::vector<std::string> stored_warnings(const formats::ModelFile& model) {
+  std::vector<std::string> lines = stored_lines(model, "warnings");
   for (std::string& line : lines) {
     line = encode_diagnostic(decode_diagnostic(line));  // Escapes and truncates it.
   }
   return lines;
-} catch (const Error&) {
-  return {};
-} catch (const nlohmann::json::exception&) {
-  return {};
+}
+
+std::vector<std::string> stored_crosses(const formats::ModelFile& model) {
+  std::vector<std::string> lines = stored_lines(model, "cross_names");
+  for (std::string& line : lines) {
+    line = plain_line(line.substr(0, kLineBytesMax));
+  }
+  return lines;
 }
 
 std::string stored_split(const formats::ModelFile& model) {

@@ -31,10 +31,19 @@ struct Outcome {
 /// Returns the class labels by class index, or an empty list for regression.
 [[nodiscard]] std::vector<std::string> labels_of(const JobSpecification& specification);
 
-/// Builds the model file of a job, without its backbone.
+/// Builds the model file of a job, without its backbone and its crosses.
 [[nodiscard]] formats::ModelFile trained_model(const JobSpecification& specification,
                                                const Outcome& outcome,
                                                const TrainedMembers& trained);
+
+/// Gives `model` the tables of the crosses that its members use, and their names.
+void add_crosses(const JobSpecification& specification,
+                 const BlobLoader& load,
+                 formats::ModelFile& model);
+
+/// Returns the names of a model's crosses of several columns, as lines of bounded number and
+/// length.
+[[nodiscard]] std::vector<std::string> stored_crosses(const formats::ModelFile& model);
 
 /// Builds a model file without parameters, for checks before training.
 [[nodiscard]] formats::ModelFile untrained_model(const JobSpecification& specification);

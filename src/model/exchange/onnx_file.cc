@@ -17,6 +17,7 @@
 #include "ml/learners/mlp/mlp_member.h"
 #include "ml/learners/trees/tree_member.h"
 #include "model/exchange/onnx_backbone.h"
+#include "model/exchange/onnx_crosses.h"
 #include "model/exchange/onnx_encoder.h"
 #include "model/exchange/onnx_graph.h"
 #include "model/exchange/onnx_member.h"
@@ -61,8 +62,12 @@ std::string add_inputs(OnnxGraph& graph, const formats::ModelFile& model) {
 /// Adds the weighted mean of the members as the value `output`.
 void add_members(OnnxGraph& graph,
                  const formats::ModelFile& model,
-                 const std::string& rows,
+                 std::string rows,
                  const std::string& output) {
+  if (model.crosses != nullptr) {
+    rows = graph.node(
+        "Concat", "rows", {rows, add_cross_inputs(graph, *model.crosses, rows)}, {{"axis", 1}});
+  }
   std::map<std::string_view, std::unique_ptr<MemberExporter>> exporters;
   const double total = ml::total_weight(model.members);
   std::vector<std::string> terms;

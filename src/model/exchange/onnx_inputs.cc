@@ -56,6 +56,9 @@ InputNodes::InputNodes(OnnxGraph& graph, ml::InputLayout layout, std::string row
       }
     }
   }
+  for (std::size_t k = 0; k < layout_.cross_inputs; ++k) {
+    copied.add(offsets.back().value + k, offsets.back().input + k);
+  }
   add_dense_parts(copied, numbers, bins, one_hot);
   place(statistics);
   statistics_rows_ = table_rows("statistics", statistics);

@@ -16,7 +16,7 @@ namespace gradmill::exchange {
 class InputNodes {
  public:
   /// Adds the nodes that do not depend on a member. `rows` is float [N, layout.row_width()] with
-  /// valid ids or 0. The layout must have fields, but no bag.
+  /// valid ids or 0, followed by the cross inputs. The layout must have fields, but no bag.
   InputNodes(OnnxGraph& graph, ml::InputLayout layout, std::string rows);
 
   [[nodiscard]] const ml::InputLayout& layout() const { return layout_; }

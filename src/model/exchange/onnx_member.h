@@ -40,7 +40,8 @@ std::string add_output_transform(OnnxGraph& graph,
                                  const std::string& z,
                                  const std::string& output);
 
-/// Creates the exporter of MLPs. `rows` names the encoded rows, float [N, problem.row_width].
+/// Creates the exporter of MLPs. `rows` names the encoded rows, float [N, problem.row_width],
+/// to which the inputs of any crosses are appended.
 /// `graph` and `problem` must outlive the result.
 [[nodiscard]] std::unique_ptr<MemberExporter> make_mlp_exporter(OnnxGraph& graph,
                                                                 const ml::Problem& problem,

@@ -167,7 +167,7 @@ std::optional<ImportanceResult> sampled_importance(const formats::ModelFile& fil
       std::min(view.rows / kRepeats, std::clamp(kCellsPerRepeat / columns, 32U, 300U));
   std::vector<std::size_t> offsets = signature.encoder.offsets();
   offsets.push_back(view.features);
-  ml::Predictor predictor(file.problem, file.members);
+  ml::Predictor predictor(file.problem, file.members, file.crosses);
   ml::SplitMix64 random(1);
   std::vector<RepeatedEstimate> losses(columns);
   for (std::uint32_t repeat = 0; repeat < kRepeats; ++repeat) {

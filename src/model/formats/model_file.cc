@@ -43,7 +43,7 @@ constexpr std::size_t kChecksumDigits = 8;
 constexpr const char* kMeanKey = "standardization_mean";
 constexpr const char* kDeviationKey = "standardization_deviation";
 // Indexed by ml::TensorType.
-constexpr std::array<std::string_view, 4> kDtypes = {"F32", "F64", "I32", "U8"};
+constexpr std::array<std::string_view, 5> kDtypes = {"F32", "F64", "I32", "U8", "I64"};
 
 /// Returns the CRC-32 of the concatenated `parts` in hexadecimal. Unlike SHA-256, it is fast on
 /// every CPU, and unlike xxHash, the Python importer has it in its standard library.
@@ -272,10 +272,28 @@ std::vector<std::string_view> data_section(const ModelFile& model) {
   return parts;
 }
 
+Digest parameters_digest(const ModelFile& model) {
+  Sha256 hash;
+  for (const std::string_view part :
+       data_section({.members = model.members, .crosses = model.crosses})) {
+    hash.add(part);
+  }
+  return hash.finish();
+}
+
+std::uint64_t parameters_size(const ModelFile& model) {
+  std::uint64_t bytes = 0;
+  for (const ml::Tensor& tensor :
+       stored_tensors({.members = model.members, .crosses = model.crosses})) {
+    bytes += tensor.bytes();
+  }
+  return bytes;
+}
+
 SharedBytes encode_model_file(const ModelFile& model) {
   BlobBuffer file = model.backbone ? BlobBuffer(temporary_directory()) : BlobBuffer();
   const std::string header = encode_model_header(model);
-  file.reserve(header.size() + ml::parameters_size(model.members));
+  file.reserve(header.size() + parameters_size(model));
   file.append(header);
   for (const std::string_view part : data_section(model)) {
     file.append(part);

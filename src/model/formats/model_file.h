@@ -1,8 +1,8 @@
 // A model in memory, and its native file format, safetensors (docs/reference/model-files.md).
 //
-// The data section holds the members' tensors in order, so its SHA-256 is `parameters_sha256`. The
-// tensors of a pretrained network follow them. The header starts with a checksum of the rest of the
-// file.
+// The data section holds the members' tensors in order, and then those of the crosses, so its
+// SHA-256 is `parameters_sha256`. The tensors of a pretrained network follow them. The header
+// starts with a checksum of the rest of the file.
 #pragma once
 
 #include <functional>
@@ -14,6 +14,7 @@
 
 #include "base/blob.h"
 #include "base/error.h"
+#include "ml/crosses/cross_tables.h"
 #include "ml/decision.h"
 #include "ml/member.h"
 #include "ml/problem.h"
@@ -43,6 +44,7 @@ struct ModelFile {
   std::map<std::string, std::string> metadata{};
   /// If set, the members are a head on this network's embeddings.
   std::optional<Backbone> backbone{};
+  ml::CrossTablesPtr crosses{};  ///< Null unless a member uses target statistics.
 
   /// Returns the metadata value for `key`, or an empty string if the key is absent.
   [[nodiscard]] std::string metadata_value(const std::string& key) const {
@@ -65,6 +67,11 @@ inline constexpr const char* kOutdatedModel = "outdated_model";
 
 /// Creates the Error(kInvalidInput) that reports why the file `name` is not a valid model.
 [[nodiscard]] Error not_a_model(const std::string& name, const Error& why);
+
+/// Returns `parameters_sha256`: the SHA-256 of the tensors of the members and the crosses.
+[[nodiscard]] Digest parameters_digest(const ModelFile& model);
+/// Returns the size of these tensors in bytes.
+[[nodiscard]] std::uint64_t parameters_size(const ModelFile& model);
 
 /// Returns the class labels from the metadata, defaulting to "0", "1", and so on. The result is
 /// empty for regression. Throws Error(kInvalidInput) unless each class has one unique label.

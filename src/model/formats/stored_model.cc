@@ -87,6 +87,20 @@ void check_standardization(const ml::Problem& problem) {
   }
 }
 
+/// Removes the crosses from `stored`, and returns them or null.
+ml::CrossTablesPtr take_crosses(StoredModel& stored, std::uint32_t row_width) {
+  if (!stored.metadata.contains("crosses")) {
+    return nullptr;
+  }
+  const auto tensors = std::ranges::stable_partition(stored.tensors, [](const ml::Tensor& tensor) {
+    return !tensor.name.starts_with(ml::CrossTables::kTensorPrefix);
+  });
+  auto crosses = std::make_shared<const ml::CrossTables>(
+      ml::CrossTables::load(stored.take("crosses"), tensors, row_width));
+  stored.tensors.erase(tensors.begin(), tensors.end());
+  return crosses;
+}
+
 std::vector<ml::WeightedMember> load_members(const ml::Problem& problem,
                                              std::span<const Manifest::Entry> entries,
                                              std::span<const ml::Tensor> tensors) {
@@ -151,6 +165,9 @@ std::vector<ml::Tensor> stored_tensors(const ModelFile& model) {
       all.push_back(std::move(tensor));
     }
   }
+  if (model.crosses != nullptr) {
+    std::ranges::move(model.crosses->tensors(), std::back_inserter(all));
+  }
   if (model.backbone) {
     for (const auto& [name, bytes] : model.backbone->tensors) {
       all.push_back({name, ml::TensorType::kByte, {bytes.size()}, bytes});
@@ -174,6 +191,9 @@ std::map<std::string, std::string> stored_metadata(const ModelFile& model) {
                              {"multi_label", model.problem.is_multi_label},
                              {"target_min", model.problem.target_min}}
                             .dump();
+  if (model.crosses != nullptr) {
+    metadata["crosses"] = model.crosses->text();
+  }
   std::map<ml::MemberSettings, std::size_t> indices;
   json list = json::array();
   for (const auto& [member, weight] : model.members) {
@@ -199,15 +219,17 @@ ModelFile load_stored_model(StoredModel stored, const ImportOptions& options) tr
   model.problem = manifest.problem;
   model.problem.standardization = std::move(stored.standardization);
   check_standardization(model.problem);
+  model.crosses = take_crosses(stored, model.problem.row_width);
   model.members = load_members(model.problem, manifest.members, stored.tensors);
+  require_input(ml::cross_inputs_of(model.members) <= (model.crosses ? model.crosses->inputs() : 0),
+                "it lacks the crosses that its members need");
   model.metadata = std::move(stored.metadata);
   std::erase_if(model.metadata, [](const auto& entry) {
     return entry.first == "checksum" || entry.first == "problem" || entry.first == "members" ||
            entry.first.starts_with("settings.");
   });
   if (const std::string digest = model.metadata_value("parameters_sha256");
-      format != kModelFormat && !digest.empty() &&
-      digest != ml::parameters_digest(model.members).hex()) {
+      format != kModelFormat && !digest.empty() && digest != parameters_digest(model).hex()) {
     throw damaged_model("its weights do not match its parameters_sha256");
   }
   if (model.members.empty() && (!model.backbone || model.problem != ml::Problem())) {

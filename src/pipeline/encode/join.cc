@@ -355,7 +355,11 @@ TrainingJob join_partitions(EncodedTable encoded,
   if (!encoded.validation.empty()) {
     join.add_validation_table(Stripes(encoded.validation));
   }
-  return join.finish();
+  TrainingJob job = join.finish();
+  for (const Blob& sums : encoded.cell_sums) {
+    job.specification.ensemble()->cell_sums.push_back(job.blobs.emplace_back(sums).ref);
+  }
+  return job;
 }
 
 void finish_job(TrainingJob& job, const TrainingOptions& options) {

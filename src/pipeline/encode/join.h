@@ -14,6 +14,7 @@ struct EncodedTable {
   TablePlan plan;
   std::vector<Blob> training{};  ///< The outputs of the tasks, which stage_result() accepts.
   std::vector<Blob> validation{};
+  std::vector<Blob> cell_sums{};  ///< See EnsemblePlan.
 };
 
 /// Returns the embedding of a value of an embedded column. A missing value is the empty string.

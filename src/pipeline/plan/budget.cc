@@ -6,6 +6,7 @@
 #include "ml/ensemble/resumable_fit.h"
 #include "ml/hyperparameters.h"
 #include "ml/learners/mlp/search.h"
+#include "ml/parameter_bytes.h"
 
 namespace gradmill::pipeline {
 namespace {
@@ -30,7 +31,10 @@ BudgetTime time_fit(ml::TrainingConfig rule, ml::Shard shard) {
   }
   rule.output = {};
   rule.standardization = {};
-  const ml::Samples samples = ml::prepare_samples(shard, rule);
+  const std::vector<float> cross_inputs(std::size_t{shard.rows} * rule.inputs.cross_inputs, 0.5F);
+  ml::BorrowedShard rows = shard;
+  rows.cross_inputs = share_bytes(ml::bytes_from<float>(cross_inputs));
+  const ml::Samples samples = ml::prepare_samples(rows, rule);
   const std::string request = ml::encode_fit_request({{.refit_epoch = rule.epochs}});
   // Take the fastest run: each lasts only milliseconds, so one preemption can double its time.
   BudgetTime least = BudgetTime::max();

@@ -4,6 +4,7 @@
 #include <cmath>
 #include <vector>
 
+#include "ml/crosses/cross.h"
 #include "ml/learners/mlp/search.h"
 #include "pipeline/plan/metric_choice.h"
 
@@ -14,8 +15,6 @@ using ml::InputEncoding;
 
 constexpr std::size_t kRowsOfSmallTable = 4000;
 constexpr double kEpochsOfTinyTable = 100;
-/// Target statistics take one input per output, so they suit only a few classes or targets.
-constexpr std::uint32_t kOutputsWithStatisticsMax = 8;
 
 /// Returns enough epochs for 1200 steps of the default batch size, but 12 to 240.
 double standard_epochs(std::size_t rows) {
@@ -49,9 +48,11 @@ class CandidateBuilder {
     }
     switch (kind) {
       case CandidateKind::kBinned:
+      case CandidateKind::kUncrossed:
         make_binned();
         break;
       case CandidateKind::kSelective:
+      case CandidateKind::kCrossed:
         make_selective();
         break;
       case CandidateKind::kSmooth:
@@ -80,9 +81,12 @@ class CandidateBuilder {
     if (is_large(data_)) {
       adapt_to_many_rows(kind);
     }
-    if (rule_.inputs.statistics == 0) {
-      recode_fields(rule_.inputs, InputEncoding::kCode, InputEncoding::kIgnored);
+    if (kind == CandidateKind::kUncrossed) {
+      rule_.inputs.cross_inputs = data_.single_inputs;
+    } else if (is_large(data_) || kind == CandidateKind::kCrossed || kind == CandidateKind::kFast) {
+      rule_.inputs.cross_inputs = data_.cross_inputs;
     }
+    recode_fields(rule_.inputs, InputEncoding::kCode, InputEncoding::kIgnored);
     rule_.epochs = static_cast<std::uint32_t>(std::lround(epochs_));
     apply_overrides(options_, rule_);
     rule_.members = static_cast<std::uint32_t>(
@@ -94,7 +98,7 @@ class CandidateBuilder {
  private:
   [[nodiscard]] bool has_classes() const { return ml::has_classes(data_.objective); }
   [[nodiscard]] bool has_many_classes() const {
-    return has_classes() && data_.outputs > kOutputsWithStatisticsMax;
+    return has_classes() && data_.outputs > ml::kCrossLabelsMax;
   }
   [[nodiscard]] bool has_fields(InputEncoding encoding) const {
     return count_fields(rule_.inputs, encoding) > 0;
@@ -216,9 +220,8 @@ class CandidateBuilder {
       // Lets validation choose between the losses.
       rule_.output.link = rule_.output.link == ml::Link::kLog ? ml::Link::kGamma : ml::Link::kLog;
     }
-    if (has_classes() && data_.outputs <= kOutputsWithStatisticsMax) {
-      recode_days(InputEncoding::kCode);
-      recode_fields(rule_.inputs, InputEncoding::kEmbedding, InputEncoding::kStatistics);
+    if (has_classes() && data_.category_inputs > 0) {  // Their statistics stand for categories.
+      recode_fields(rule_.inputs, InputEncoding::kEmbedding, InputEncoding::kIgnored);
     }
     select_inputs();
     if (has_classes()) {
@@ -228,7 +231,7 @@ class CandidateBuilder {
   }
 
   void make_fast() {
-    if (data_.outputs <= kOutputsWithStatisticsMax && !data_.inputs.empty()) {
+    if (data_.outputs <= ml::kCrossLabelsMax && !data_.inputs.empty()) {
       select_inputs();
       return;
     }
@@ -247,7 +250,7 @@ class CandidateBuilder {
       rule_.input_l1 = 0.1;
     }
     weigh_by_relevance();
-    use_statistics();
+    rule_.inputs.cross_inputs = data_.single_inputs;
   }
 
   /// Many rows need fewer epochs and less regularisation, and support a model of every code.
@@ -260,13 +263,6 @@ class CandidateBuilder {
     if (kind == CandidateKind::kSmooth && has_fields(InputEncoding::kCode)) {
       recode_fields(rule_.inputs, InputEncoding::kCode, InputEncoding::kEmbedding);
       rule_.embedding_rate = kEmbeddingRate;
-    }
-    use_statistics();
-  }
-
-  void use_statistics() {
-    if (has_fields(InputEncoding::kCode) || has_fields(InputEncoding::kStatistics)) {
-      rule_.inputs.statistics = statistics_per_field(data_);
     }
   }
 
@@ -325,13 +321,6 @@ void recode_fields(ml::InputLayout& layout, InputEncoding from, InputEncoding to
 
 bool has_many_columns(const DataShape& data) {
   return data.columns > 16 && 16 * data.columns > data.rows;
-}
-
-std::uint32_t statistics_per_field(const DataShape& data) {
-  if (data.outputs > kOutputsWithStatisticsMax) {
-    return 0;
-  }
-  return (ml::has_classes(data.objective) && data.outputs == 2 ? 1 : data.outputs) + 1;
 }
 
 bool has_only_text(const DataShape& data) {

@@ -16,9 +16,17 @@ inline constexpr double kEmbeddingRate = 0.1;
 
 [[nodiscard]] inline bool is_large(const DataShape& data) { return data.rows > kRowsOfLargeTable; }
 
+/// Returns whether validation chooses between candidates with and without crosses. Crosses can
+/// mislead a model of a small table, whereas all but one candidate of a large table get them.
+[[nodiscard]] inline bool compares_crosses(const DataShape& data) {
+  return !is_large(data) && data.cross_inputs > data.single_inputs;
+}
+
 enum class CandidateKind {
   kBinned,     ///< Numbers in bins and embedded categories. The best single choice on most tables.
   kSelective,  ///< A small network that shrinks useless inputs, and uses target statistics.
+  kCrossed,    ///< Like kSelective, with the crosses of several columns too.
+  kUncrossed,  ///< Like kBinned on a large table, but with the statistics of single columns only.
   kSmooth,     ///< No bins and longer training, for smooth functions.
   kWide,       ///< Like kBinned, but large enough for hard problems without a chance to grow.
   kSparse,     ///< Like kSelective, but larger and trained for longer.
@@ -39,9 +47,6 @@ void recode_fields(ml::InputLayout& layout, ml::InputEncoding from, ml::InputEnc
 
 /// Returns whether a table has so many columns for its rows that noise would drown the signal.
 [[nodiscard]] bool has_many_columns(const DataShape& data);
-
-/// Returns ml::InputLayout::statistics, or 0 if there are too many outputs for target statistics.
-[[nodiscard]] std::uint32_t statistics_per_field(const DataShape& data);
 
 [[nodiscard]] bool has_only_text(const DataShape& data);
 

@@ -19,6 +19,13 @@ EnsembleRecipe choose_recipe(const Planning& planning, const DataShape& shape) {
   return ensemble_recipe(shape, planning.is_head() ? with_head_recipe(shape, options) : options);
 }
 
+bool would_use_crosses(const Planning& planning, DataShape shape) {
+  shape.category_inputs = shape.single_inputs = shape.cross_inputs = 1;
+  return std::ranges::any_of(
+      choose_recipe(planning, shape).portfolio.candidates,
+      [](const ml::LearnerPtr& learner) { return learner->cross_inputs() > 0; });
+}
+
 /// Returns the features of a few rows. Embeddings do not exist yet, but are as dense as ones.
 ml::Shard sample_features(const Planning& planning, const DataShape& shape) {
   const auto rows =
@@ -71,14 +78,14 @@ void list_folds(const Planning& planning,
   const std::uint32_t folds = recipe.portfolio.folds();
   std::vector<std::uint8_t> blocks =
       assign_blocks(planning.sample(), planning.schema, rows, groups, folds);
-  if (recipe.shards > 1 || recipe.portfolio.members_max > 0) {
+  if (recipe.shards > 1 || recipe.portfolio.members_max > 0 || !training.crosses.crosses.empty()) {
     for (std::size_t n = blocks.size(); n < rows.size(); ++n) {
       blocks.push_back(static_cast<std::uint8_t>(n % (std::size_t{2} * folds)));
     }
   }
   const std::vector<std::uint8_t> numbers =
       choose_held_out_folds(planning, blocks, recipe.portfolio);
-  training.shards = assign_shards(rows.size(), groups, recipe.shards);
+  training.shards = assign_shards(rows.size(), recipe.shards);
   for (model::Rows& shard : training.shards) {
     if (!blocks.empty()) {
       std::vector<std::uint8_t>& of_shard = training.blocks.emplace_back();
@@ -97,7 +104,7 @@ void list_folds(const Planning& planning,
 RowPlacement hash_folds(const Planning& planning, EnsembleRecipe& recipe) {
   RowPlacement placement = {.training_shards = static_cast<std::uint32_t>(recipe.shards),
                             .has_blocks = true,
-                            .hashed = hash_rule(planning, recipe.portfolio.folds(), recipe.shards)};
+                            .hashed = hash_rule(planning, recipe.portfolio.folds())};
   std::vector<std::uint8_t> blocks;
   const auto position_of = [&](std::uint32_t row) { return planning.training.positions()[row]; };
   for (const Place place : placement.place_by_hash(planning.sample(), planning.rows, position_of)) {
@@ -113,6 +120,7 @@ Training plan_ensemble(Planning& planning) {
   const RowGroups groups = find_fold_groups(planning);
   DataShape shape = fit_encoder(planning, planning.training.extrapolate(planning.rows.size()));
   shape.folds_max = groups.fold_count(ml::kMembersMax);
+  const model::Rows distinct_rows = planning.rows;
   EnsembleRecipe recipe = choose_recipe(planning, shape);
   if (planning.counts == CountFolds::kDivided) {
     const std::uint32_t folds = recipe.portfolio.folds();
@@ -121,6 +129,11 @@ Training plan_ensemble(Planning& planning) {
     shape.folds_max = folds;
     recipe = choose_recipe(planning, shape);  // More observations call for a longer schedule.
   }
+  CrossChoice crosses;
+  if (would_use_crosses(planning, shape)) {
+    crosses = plan_crosses(planning, distinct_rows, groups, shape);
+    recipe = choose_recipe(planning, shape);
+  }
   if (planning.options.budget.count() > 0) {
     size_search_to_budget(planning, shape, recipe);
     recipe = choose_recipe(planning, shape);
@@ -128,6 +141,8 @@ Training plan_ensemble(Planning& planning) {
   throw_if_stopped(planning.options.stop);
   Training training = {{}, shape};
   training.link = default_output(shape, planning.options).link;
+  training.crosses = std::move(crosses.plan);
+  training.crosses.folds = recipe.portfolio.folds();
   if (planning.training.has_all_labelled_rows()) {
     list_folds(planning, groups, recipe, training);
   } else {
@@ -138,6 +153,7 @@ Training plan_ensemble(Planning& planning) {
   std::ranges::move(limit_parameters(recipe.portfolio.candidates, recipe.portfolio.members()),
                     std::back_inserter(notes));
   EnsemblePlan plan;
+  plan.cross_names = std::move(crosses.names);
   plan.portfolio = std::move(recipe.portfolio);
   training.specification.plan = std::move(plan);
   return training;

@@ -129,21 +129,11 @@ std::vector<std::uint8_t> assign_blocks(const table::Table& table,
   return blocks;
 }
 
-std::vector<std::vector<std::uint32_t>> assign_shards(std::size_t rows,
-                                                      const RowGroups& groups,
-                                                      std::size_t shards) {
-  const std::size_t group_rows_max = std::max<std::size_t>(10, rows / 25);
-  std::vector<std::uint32_t> first_rows;  // Of each group.
+std::vector<std::vector<std::uint32_t>> assign_shards(std::size_t rows, std::size_t shards) {
   std::vector<std::vector<std::uint32_t>> indices(shards);
   for (std::uint32_t n = 0; n < rows; ++n) {
-    std::uint32_t first = n;
-    if (!groups.sizes.empty()) {
-      const std::uint32_t group = groups.of_row[n];
-      first_rows.resize(std::max<std::size_t>(first_rows.size(), group + 1), n);
-      first = groups.sizes[group] <= group_rows_max ? first_rows[group] : n;
-    }
     // Blocks are dealt in turn too, so each turn starts at a random shard.
-    indices[(ml::SplitMix64(first / shards).next() + first) % shards].push_back(n);
+    indices[(ml::SplitMix64(n / shards).next() + n) % shards].push_back(n);
   }
   std::erase(indices, std::vector<std::uint32_t>());
   return indices;

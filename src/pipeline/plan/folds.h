@@ -81,10 +81,8 @@ struct RowGroups {
                                                       const RowGroups& groups,
                                                       std::uint32_t folds);
 
-/// Deals `rows` rows to up to `shards` shards, and returns the indices in each. Target statistics
-/// are cross-fitted by shard, so a group stays in one shard, unless it is large.
+/// Deals `rows` rows to up to `shards` shards, and returns the indices in each.
 [[nodiscard]] std::vector<std::vector<std::uint32_t>> assign_shards(std::size_t rows,
-                                                                    const RowGroups& groups,
                                                                     std::size_t shards);
 
 /// Removes a validation set from `rows` and returns it: the latest fifth, whole groups, or the

@@ -33,15 +33,11 @@ std::optional<std::string> network_option(const TrainingOptions& options) {
 /// Completes "trees cannot", or returns an empty message if they can train this job.
 Diagnostic obstacle_to_trees(const DataShape& data, const TrainingOptions& options) {
   const Remedy use_networks = {"learners", "mlp", "use {}"};
-  if (!options.uses_default_recipe() || options.strategy == Strategy::kRounds) {
-    return {.message = "train in rounds", .remedy = use_networks};
+  if (!options.uses_default_recipe()) {
+    return {.message = "train in explicit rounds", .remedy = use_networks};
   }
   if (data.inputs.empty() || has_only_text(data)) {
     return {.message = "train on images or free text", .remedy = use_networks};
-  }
-  if (training_shard_count(data, options) > 1) {
-    return {.message = "train in rounds, as a table of this size does",
-            .remedy = {"strategy", "ensemble", "add {}"}};
   }
   return {};
 }

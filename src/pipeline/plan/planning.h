@@ -20,6 +20,8 @@ struct Planning {
   model::Signature signature{};
   model::Rows rows{};  ///< The sample's training rows, in canonical order.
   CountFolds counts = CountFolds::kOrdinary;
+  /// Rows with equal values in these columns share a fold, although the user has named no group.
+  std::vector<std::string> fold_columns{};
 
   [[nodiscard]] table::Table& sample() const { return training.sample(); }
   [[nodiscard]] bool is_head() const { return facts.embedding_width > 0; }
@@ -45,7 +47,20 @@ void plan_columns(Planning& planning);
 [[nodiscard]] RowGroups find_fold_groups(const Planning& planning);
 
 /// Returns the rule that makes `folds` folds of `planning.rows`, and of the rows that it lacks.
-[[nodiscard]] HashRule hash_rule(const Planning& planning, std::uint64_t folds, std::size_t shards);
+[[nodiscard]] HashRule hash_rule(const Planning& planning, std::uint64_t folds);
+
+/// The crosses of a table, in the order that DataShape describes.
+struct CrossChoice {
+  ml::CrossPlan plan{};              ///< Without its folds.
+  std::vector<std::string> names{};  ///< See EnsemblePlan::cross_names.
+};
+
+/// Searches distinct `rows` of the sample, which form these `groups`, and sets the numbers of cross
+/// inputs in `shape`.
+[[nodiscard]] CrossChoice plan_crosses(Planning& planning,
+                                       const model::Rows& rows,
+                                       const RowGroups& groups,
+                                       DataShape& shape);
 
 /// What is trained, and on which rows.
 struct Training {
@@ -58,6 +73,7 @@ struct Training {
   model::Rows held_out{};           ///< The sample's rows that are reserved for validation.
   std::uint64_t held_out_rows = 0;  ///< Their expected number in the table.
   ml::Link link = ml::Link::kIdentity;
+  ml::CrossPlan crosses{};
 };
 
 /// Plans the default recipe: an ensemble of cross-validated fits.

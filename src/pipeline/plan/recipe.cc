@@ -1,6 +1,7 @@
 #include "pipeline/plan/recipe.h"
 
 #include <algorithm>
+#include <bit>
 #include <iterator>
 #include <utility>
 #include <vector>
@@ -48,6 +49,12 @@ std::vector<CandidateKind> candidate_kinds(const DataShape& data, const Training
   }
   if (tries_all || data.targets.is_skewed) {
     kinds.push_back(CandidateKind::kSmooth);
+  }
+  if (compares_crosses(data)) {
+    kinds.push_back(CandidateKind::kCrossed);
+  } else if (data.cross_inputs > data.single_inputs) {
+    // Statistics are noisy, and distract a network from an interaction that it can learn exactly.
+    kinds.push_back(CandidateKind::kUncrossed);
   }
   if (has(ml::InputEncoding::kBag)) {
     kinds.push_back(CandidateKind::kShallow);
@@ -99,18 +106,29 @@ ml::Portfolio large_table_portfolio(const DataShape& data,
 
 }  // namespace
 
-void DataShape::set_columns(const table::Encoder& encoder) {
+void DataShape::set_columns(const table::Encoder& encoder, const std::string& time) {
   columns = encoder.columns().size();
   inputs = encoder.input_layout();
   day_fields.clear();
+  time_values.clear();
   std::size_t field = 0;
-  for (const table::EncodedColumn& column : encoder.columns()) {
+  for (std::size_t n = 0; n < columns && encoder.is_compact(); ++n) {
+    const table::EncodedColumn& column = encoder.columns()[n];
+    const ml::InputLayout own = {table::compact_fields(column)};
     const auto* const number = std::get_if<table::NumericInput>(&column.input);
-    if (encoder.is_compact() && number != nullptr && !number->date_format.empty() &&
-        !number->codes.empty()) {
+    if (number != nullptr && column.name == time) {
+      const std::size_t end = encoder.offsets()[n] + own.row_width();
+      time_values = {encoder.offsets()[n]};
+      if (!number->periods.empty() && number->periods.back() > 365 * 86'400) {
+        time_values.insert(time_values.end(), {end - 2, end - 1});
+      }
+      if (!number->codes.empty()) {  // No day recurs, so a model of it would only absorb the rest.
+        inputs.fields[field + 1].encoding = ml::InputEncoding::kIgnored;
+      }
+    } else if (number != nullptr && !number->date_format.empty() && !number->codes.empty()) {
       day_fields.push_back(field + 1);
     }
-    field += table::compact_fields(column).size();
+    field += own.fields.size();
   }
 }
 
@@ -234,15 +252,20 @@ std::size_t training_shard_count(const DataShape& data, const TrainingOptions& o
   constexpr std::size_t kWholeFitRowsMax = 2'000'000;
   constexpr std::size_t kWholeFitBytesMax = std::size_t{256} << 20U;
   const std::size_t bytes = data.rows * data.features * sizeof(float);
+  const bool has_columns = !data.inputs.empty() && !has_only_text(data);
   if (options.strategy == Strategy::kAuto
-          ? data.rows <= kWholeFitRowsMax && bytes <= kWholeFitBytesMax
+          ? data.rows <= (has_columns ? kRowsOfLargeTable : kWholeFitRowsMax) &&
+                bytes <= kWholeFitBytesMax
           : options.strategy == Strategy::kEnsemble) {
     return 1;
   }
   // An epoch makes little more progress than the steps on one shard, so shards must stay long.
   constexpr std::size_t kShardRows = 300'000;
   constexpr std::size_t kShardBytesMax = std::size_t{64} << 20U;
-  const std::size_t wanted = std::clamp<std::size_t>(data.rows / kShardRows, 4, 32);
+  constexpr std::size_t kShardRowsMin = 50'000;
+  const std::size_t for_slots =
+      has_columns ? std::clamp<std::size_t>(std::bit_floor(data.rows / kShardRowsMin), 4, 16) : 4;
+  const std::size_t wanted = std::clamp<std::size_t>(data.rows / kShardRows, for_slots, 32);
   return std::max(wanted, 1 + bytes / kShardBytesMax);
 }
 

@@ -37,9 +37,15 @@ struct DataShape {
   std::size_t columns = 0;                    ///< The number of feature columns.
   ml::InputLayout inputs{};                   ///< Empty unless the rows are compact.
   std::vector<std::size_t> day_fields{};  ///< The fields of `inputs` that identify a date's day.
+  // A candidate takes the first of the cross inputs; see ml::InputLayout::cross_inputs.
+  std::uint32_t category_inputs = 0;  ///< Those of the columns with many categories.
+  std::uint32_t single_inputs = 0;    ///< Also those of the numbers and dates that are codes.
+  std::uint32_t cross_inputs = 0;     ///< Also those of the crosses of several columns.
+  /// The positions in a row of the time that orders the rows, and of its time of year.
+  std::vector<std::size_t> time_values{};
 
-  /// Sets `columns`, `inputs` and `day_fields`.
-  void set_columns(const table::Encoder& encoder);
+  /// Sets `columns`, `inputs`, `day_fields` and `time_values`. `time` names a column, or is empty.
+  void set_columns(const table::Encoder& encoder, const std::string& time = "");
 };
 
 /// Chooses how to encode a table. The default recipe uses compact rows, except for a head.
@@ -55,8 +61,8 @@ void check_data_scopes(const DataShape& data,
 /// Copies the hyperparameters that the user set to `rule`.
 void apply_overrides(const TrainingOptions& options, ml::TrainingConfig& rule);
 
-/// Returns EnsembleRecipe::shards. Whole fits need no communication, so they are preferred until
-/// one slot would have to hold and pass over too many rows.
+/// Returns EnsembleRecipe::shards. Whole fits need no communication, and a small table has
+/// enough of them to fill a machine. The few long fits of a large table run in rounds.
 [[nodiscard]] std::size_t training_shard_count(const DataShape& data,
                                                const TrainingOptions& options);
 

@@ -90,7 +90,7 @@ Training plan_rounds(Planning& planning) {
     const std::size_t parts = is_random
                                   ? hold_out_interval(profile.extrapolate(planning.rows.size()))
                                   : groups.fold_count(kHoldOutParts);
-    training.placement.hashed = holds_out ? hash_rule(planning, parts, 1) : HashRule();
+    training.placement.hashed = holds_out ? hash_rule(planning, parts) : HashRule();
     training.placement.hashed->by_file = options.shards_by_file();
   }
   if (holds_out) {  // The held-out rows must not leak into the encoder.

@@ -32,15 +32,11 @@ Place place_row(const RowPlacement& placement,
   const HashRule& rule = *placement.hashed;
   ml::SplitMix64 random(position);
   random.next();  // The first number has drawn the sample.
-  std::uint64_t for_shard = random.next();
+  const std::uint64_t for_shard = random.next();
   std::uint64_t block = key.value_or(random.next()) % (2 * rule.folds);
   if (const auto known = key ? rule.known.find(*key) : rule.known.end();
       known != rule.known.end()) {
-    block = known->second.block;
-    key = known->second.spans_shards != 0 ? std::nullopt : key;
-  }
-  if (key && placement.has_blocks) {  // See assign_shards().
-    for_shard = *key / (2 * rule.folds);
+    block = known->second;
   }
   if (rule.periods) {
     block = rule.periods->block(time, static_cast<std::uint32_t>(rule.folds), block);
@@ -77,7 +73,7 @@ std::vector<std::uint64_t> HashRule::keys(const table::Table& table,
   return hashes;
 }
 
-void HashRule::balance_groups(std::span<const std::uint64_t> keys, std::uint64_t shards) {
+void HashRule::balance_groups(std::span<const std::uint64_t> keys) {
   constexpr std::size_t kKnownGroupsMax = 1024;  // Hashing balances the smaller groups.
   std::vector<std::uint64_t> sorted(keys.begin(), keys.end());
   std::ranges::sort(sorted);
@@ -97,8 +93,7 @@ void HashRule::balance_groups(std::span<const std::uint64_t> keys, std::uint64_t
   const std::vector<std::uint8_t> blocks =
       balanced_blocks(sizes, static_cast<std::uint32_t>(folds));
   for (std::size_t n = 0; n < ranked.size(); ++n) {
-    const bool is_large = sizes[n] > 1 && 50 * shards * sizes[n] > keys.size();
-    known[ranked[n].second] = {blocks[n], static_cast<std::uint8_t>(is_large)};
+    known[ranked[n].second] = blocks[n];
   }
 }
 

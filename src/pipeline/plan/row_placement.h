@@ -26,18 +26,12 @@ struct ListedRow {
 
 /// Places rows by hashing, for a table of which planning has seen only a sample.
 struct HashRule {
-  /// What the sample says about one of the largest groups.
-  struct KnownGroup {
-    std::uint8_t block = 0;
-    std::uint8_t spans_shards = 0;  ///< 1 if its rows would unbalance one shard.
-  };
-
   std::uint64_t folds = 1;  ///< If the table has validation shards too, they get the last fold.
   std::string group{};      ///< Rows with the same value in this column share a fold,
   std::vector<std::string> inputs{};  ///< or else those with the same values in these columns.
-  std::map<std::uint64_t, KnownGroup> known{};  ///< By the result of keys().
-  std::string time{};                           ///< The column to which `periods` apply.
-  std::string time_format{};                    ///< Empty unless the times are dates.
+  std::map<std::uint64_t, std::uint8_t> known{};  ///< The blocks of the largest groups, by key.
+  std::string time{};                             ///< The column to which `periods` apply.
+  std::string time_format{};                      ///< Empty unless the times are dates.
   std::optional<TimePeriods> periods{};
   std::vector<std::uint8_t> fold_numbers{};  ///< See choose_held_out_folds().
   bool by_file = false;  ///< Whether each file is a shard, in the order of its rows.
@@ -46,7 +40,7 @@ struct HashRule {
   [[nodiscard]] std::vector<std::uint64_t> keys(const table::Table& table,
                                                 std::span<const std::uint32_t> rows) const;
   /// Balances the folds by the sizes of the groups in a sample, given by their `keys`.
-  void balance_groups(std::span<const std::uint64_t> keys, std::uint64_t shards);
+  void balance_groups(std::span<const std::uint64_t> keys);
 };
 
 /// Either lists the place of every row, which gives exactly stratified folds, or has a rule.

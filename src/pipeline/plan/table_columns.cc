@@ -106,7 +106,7 @@ DataShape fit_encoder(Planning& planning, std::uint64_t table_rows) {
       .outputs =
           static_cast<std::uint32_t>(has_classes ? signature.labels.size() : schema.targets.size()),
       .objective = has_classes ? ml::Objective::kCrossEntropy : ml::Objective::kSquaredError};
-  shape.set_columns(signature.encoder);
+  shape.set_columns(signature.encoder, schema.time ? schema.columns[*schema.time].name : "");
   if (!has_classes) {
     shape.targets = profile_targets(signature, planning.sample(), planning.rows);
     // A named metric says what matters.

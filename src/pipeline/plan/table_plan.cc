@@ -10,6 +10,7 @@
 #include "base/stop.h"
 #include "model/label_index.h"
 #include "model/monitoring/input_counts.h"
+#include "pipeline/plan/hidden_subjects.h"
 #include "pipeline/plan/metric_choice.h"
 #include "pipeline/plan/outliers.h"
 #include "pipeline/plan/plan_notes.h"
@@ -36,12 +37,26 @@ void classify_counts(Planning& planning) {
   }
   planning.counts = classify_weights(
       planning.sample(), planning.schema, planning.rows, planning.training.has_all_labelled_rows());
+  if (planning.counts == CountFolds::kByInput) {
+    planning.fold_columns = input_columns(planning.schema);
+  }
   if (planning.counts != CountFolds::kOrdinary) {
     planning.note({.code = "count_weights",
                    .message = std::string("the weights are treated as counts of observations; ") +
                               (planning.counts == CountFolds::kDivided
                                    ? "every fold has an equal part of each row"
                                    : "rows with identical features stay in one fold")});
+  }
+}
+
+/// Keeps the rows of unnamed subjects together. Otherwise validation would reward memorising them.
+void group_hidden_subjects(Planning& planning) {
+  if (planning.options.uses_default_recipe() && !planning.schema.group && !planning.schema.time &&
+      planning.counts == CountFolds::kOrdinary) {
+    const HiddenSubjects subjects =
+        find_hidden_subjects(planning.sample(), planning.training.positions(), planning.schema);
+    planning.fold_columns = subjects.columns;
+    planning.warn(subjects.warning());
   }
 }
 
@@ -153,24 +168,22 @@ Diagnostics reader_notes(Diagnostics notes, const TableProfile& profile) {
 }
 
 RowGroups find_fold_groups(const Planning& planning) {
-  if (planning.counts == CountFolds::kByInput) {
+  if (!planning.fold_columns.empty()) {
     return RowGroups::of_keys(
-        HashRule{.inputs = input_columns(planning.schema)}.keys(planning.sample(), planning.rows));
+        HashRule{.inputs = planning.fold_columns}.keys(planning.sample(), planning.rows));
   }
   return RowGroups::of_column(planning.sample(), planning.schema, planning.rows);
 }
 
-HashRule hash_rule(const Planning& planning, std::uint64_t folds, std::size_t shards) {
+HashRule hash_rule(const Planning& planning, std::uint64_t folds) {
   const table::Schema& schema = planning.schema;
   HashRule rule = {folds};
   if (schema.group) {
     rule.group = schema.columns[*schema.group].name;
-    rule.balance_groups(rule.keys(planning.sample(), planning.rows), shards);
+    rule.balance_groups(rule.keys(planning.sample(), planning.rows));
     return rule;
   }
-  if (planning.counts == CountFolds::kByInput) {
-    rule.inputs = input_columns(schema);
-  }
+  rule.inputs = planning.fold_columns;
   if (schema.time) {
     rule.time = schema.columns[*schema.time].name;
     rule.time_format = schema.columns[*schema.time].date_format;
@@ -188,6 +201,7 @@ TablePlan plan_table(TableProfile& training,
   plan_columns(planning);
   const model::Rows labelled = planning.rows;  // Before any are held out or repeated.
   classify_counts(planning);
+  group_hidden_subjects(planning);
   Training chosen =
       planning.options.uses_default_recipe() ? plan_ensemble(planning) : plan_rounds(planning);
   throw_if_stopped(planning.options.stop);
@@ -207,9 +221,11 @@ TablePlan plan_table(TableProfile& training,
                    planning.options.standardize && !planning.signature.encoder.is_compact(),
                .has_robust_targets = ml::has_absolute_loss(chosen.link),
                .reports_repeats = validation == nullptr && !planning.schema.group &&
+                                  planning.fold_columns.empty() &&
                                   planning.counts == CountFolds::kOrdinary,
                .embedding_width = facts.embedding_width};
   plan.features = planning.signature.encoder.features();
+  plan.crosses = std::move(chosen.crosses);
   plan_validation(planning, std::move(chosen), plan);
   add_table_notes(planning);
   plan.schema = std::move(planning.schema);
@@ -224,6 +240,7 @@ std::string TablePlan::encode() const {
   writer.write(table::encode_schema(schema));
   writer.write(join);
   writer.write(features);
+  writer.write(crosses);
   return std::move(writer.bytes);
 }
 
@@ -239,6 +256,8 @@ TablePlan TablePlan::decode(std::string_view bytes) {
   plan.schema = table::decode_schema(next());
   reader.read(plan.join);
   reader.read(plan.features);
+  reader.read(plan.crosses);
+  BinaryReader::require(plan.crosses.crosses.empty() || plan.specification.ensemble() != nullptr);
   return plan;
 }
 

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "ml/crosses/cross.h"
 #include "pipeline/options/training_options.h"
 #include "pipeline/plan/row_placement.h"
 #include "pipeline/profile/profile.h"
@@ -60,6 +61,7 @@ struct TablePlan {
   EncodingRule validation{};  ///< For the validation table, if there is one.
   JoinRule join{};
   std::uint64_t features = 0;  ///< Of an encoded row, without embeddings.
+  ml::CrossPlan crosses{};     ///< May have none.
 
   [[nodiscard]] std::string encode() const;
   /// Safe for untrusted bytes. Throws Error(kInvalidInput).

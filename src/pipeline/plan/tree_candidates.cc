@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "ml/crosses/cross.h"
 #include "pipeline/plan/candidates.h"
 
 namespace gradmill::pipeline {
@@ -11,21 +12,33 @@ using ml::InputEncoding;
 
 /// Large vocabularies get target statistics. Any other category is an ordinal number, which is as
 /// accurate as one-hot inputs and faster.
-ml::InputLayout tree_layout(const DataShape& data, bool uses_codes) {
+ml::InputLayout tree_layout(const DataShape& data) {
   ml::InputLayout layout = data.inputs;
   for (ml::InputField& field : layout.fields) {
     field.edges.clear();
   }
   recode_fields(layout, InputEncoding::kBag, InputEncoding::kIgnored);
+  recode_fields(layout, InputEncoding::kCode, InputEncoding::kIgnored);
   recode_fields(layout, InputEncoding::kOneHot, InputEncoding::kDense);
-  layout.statistics = statistics_per_field(data);
   recode_fields(layout,
                 InputEncoding::kEmbedding,
-                layout.statistics > 0 ? InputEncoding::kStatistics : InputEncoding::kDense);
-  if (!uses_codes || layout.statistics == 0) {
-    recode_fields(layout, InputEncoding::kCode, InputEncoding::kIgnored);
-  }
+                data.category_inputs > 0 ? InputEncoding::kIgnored : InputEncoding::kDense);
+  // Given few rows, trees find the informative values of a number better than its statistics do.
+  layout.cross_inputs = is_large(data) ? data.cross_inputs : data.category_inputs;
   return layout;
+}
+
+/// Returns the inputs of `layout` that tell the time. With fine bins, trees would memorise
+/// episodes, and then apply the last of them to the future.
+std::vector<std::uint32_t> time_inputs(const DataShape& data, const ml::InputLayout& layout) {
+  const std::vector<ml::FieldOffsets> offsets = layout.offsets();
+  std::vector<std::uint32_t> inputs;
+  for (const std::size_t value : data.time_values) {
+    const ml::FieldOffsets& field =
+        *std::prev(std::ranges::upper_bound(offsets, value, {}, &ml::FieldOffsets::value));
+    inputs.push_back(static_cast<std::uint32_t>(field.input + value - field.value));
+  }
+  return inputs;
 }
 
 /// Sets the limit on rounds, and a learning rate with which that many are usually enough.
@@ -43,27 +56,47 @@ ml::TreeConfig standard_trees(const DataShape& data,
       {data.objective, data.features, data.outputs, data.targets.is_multi_label, output.lowest},
       folds,
       options.rule.seed,
-      tree_layout(data, /*uses_codes=*/is_large(data)),
+      tree_layout(data),
       output};
   const std::uint32_t trees = ml::trees_per_round(config.problem);
-  set_rounds(config, std::clamp(1536 / trees, 64U, is_large(data) ? 192U : 512U));
-  config.rows_max = std::max(25'000U, 100'000 / trees);
+  config.coarse_inputs = time_inputs(data, config.inputs);
+  set_rounds(config, std::clamp(1536 / trees, 64U, 512U));
+  // The members draw different rows, so together they learn from all.
+  config.rows_max = is_large(data) ? UINT32_MAX : std::max(25'000U, 100'000 / trees);
   // In a small table, searching the bins takes more time than filling them.
   config.bins = count_fields(config.inputs, InputEncoding::kNumber) > 20 ? 63 : 255;
   return config;
 }
 
+/// Validation decides how deep and how many the trees become; see ml::trees_in_rounds().
+ml::TreeConfig sharded_trees(ml::TreeConfig config, bool is_accurate) {
+  const std::uint32_t trees = ml::trees_per_round(config.problem);
+  config.rounds = std::max(64U, (trees == 1 ? 1024U : 2048U) * (is_accurate ? 4 : 1) / trees);
+  config.patience = std::max(2U, (is_accurate ? 128 : 64) / trees);
+  // The Hessian of a softmax is bounded by twice its diagonal, which halves each step.
+  config.learning_rate =
+      0.15 * (is_accurate ? 0.5 : 1) * (config.problem.class_count() > 2 ? 2 : 1);
+  config.depth = 10;
+  config.row_fraction = 1;
+  config.l2 = 10;
+  config.column_fraction = 0.5;
+  config.min_child_weight = 1;
+  config.bins = 127;
+  config.rows_max = 200'000;
+  config.nodes_max = 1'500'000;
+  return config;
+}
+
 /// Suits noisy labels, codes and unordered categories.
 ml::TreeConfig shallow_trees(const DataShape& data, ml::TreeConfig config) {
-  constexpr std::uint32_t kOneHotMax = 8;
-  config.inputs = tree_layout(data, /*uses_codes=*/true);
   for (std::size_t n = 0; n < data.inputs.fields.size(); ++n) {
     if (const ml::InputField& field = data.inputs.fields[n];
         field.encoding == InputEncoding::kOneHot) {
-      config.inputs.fields[n].encoding =
-          field.vocabulary > kOneHotMax ? InputEncoding::kStatistics : InputEncoding::kOneHot;
+      config.inputs.fields[n].encoding = InputEncoding::kOneHot;
     }
   }
+  config.inputs.cross_inputs = data.single_inputs;
+  config.coarse_inputs = time_inputs(data, config.inputs);
   set_rounds(config, config.rounds / 2);
   config.depth = 4;
   config.column_fraction = 0.25;
@@ -83,14 +116,19 @@ bool are_trees_affordable(const DataShape& data) {
 std::vector<ml::TreeConfig> tree_candidates(const DataShape& data,
                                             const TrainingOptions& options,
                                             std::uint32_t folds) {
-  ml::TreeConfig config = standard_trees(data, options, folds);
-  // With many classes, trees are slow and rarely useful.
-  if (options.effort != Effort::kAccurate || statistics_per_field(data) == 0) {
-    return {config};
+  const bool is_accurate = options.effort == Effort::kAccurate;
+  std::vector configs = {standard_trees(data, options, folds)};
+  if (ml::TreeConfig& config = configs.front(); training_shard_count(data, options) > 1) {
+    config = sharded_trees(config, is_accurate);
+  } else if (is_accurate && data.outputs <= ml::kCrossLabelsMax) {  // Otherwise trees are slow.
+    set_rounds(config, 2 * config.rounds);
+    config.rows_max = std::max(config.rows_max, 100'000U);
+    configs.push_back(shallow_trees(data, config));
   }
-  set_rounds(config, 2 * config.rounds);
-  config.rows_max *= 4;
-  return {config, shallow_trees(data, config)};
+  if (compares_crosses(data)) {
+    configs.emplace_back(ml::TreeConfig(configs.front())).inputs.cross_inputs = data.cross_inputs;
+  }
+  return configs;
 }
 
 }  // namespace gradmill::pipeline

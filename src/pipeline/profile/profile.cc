@@ -277,6 +277,9 @@ void TableProfile::count_column(std::size_t position, table::Schema& schema) con
     column.values = std::max(column.values, static_cast<std::uint64_t>(present / copies));
   }
   column.missing = cells.missing;
+  if (10 * column.values <= 9 * (totals_.rows - cells.missing)) {  // They repeat in the table.
+    std::erase(schema.warnings, table::identifier_feature_warning(column.name));
+  }
   for (table::ValueFrequency& frequency : column.most_frequent) {
     frequency.rows = is_unique ? 1 : frequency.rows * totals_.rows / sample_.rows();
   }

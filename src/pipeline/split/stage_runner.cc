@@ -29,6 +29,9 @@ std::string run_stage_here(TaskInput input, StageRunner& runner, const std::stop
   std::uint64_t bytes = 0;
   for (Blob& attachment : input.attachments) {
     attachment = runner.load(attachment.ref);
+    if (attachment.bytes.use_count() > 1) {
+      continue;  // The runner holds it anyway.
+    }
     bytes += attachment.ref.bytes;
     if (bytes > kHeldBytesMax) {
       attachment.bytes = share_or_spill(std::string(*attachment.bytes));

@@ -6,6 +6,7 @@
 #include "base/freed_memory.h"
 #include "pipeline/encode/partition_encoding.h"
 #include "pipeline/split/split.h"
+#include "pipeline/workflow/cross_stages.h"
 #include "table/read/read_table.h"
 
 namespace gradmill::table {
@@ -164,7 +165,16 @@ class TableWorkflow {
     add_encoding_calls(training_, encoded.plan, planned.ref, calls);
     const std::size_t of_training = calls.size();
     add_encoding_calls(validation_, encoded.plan, planned.ref, calls);
-    for (const BlobRef& output : runner_.run(std::move(calls))) {
+    std::vector<EncodedRows> training;
+    for (std::size_t n = 0; n < of_training; ++n) {
+      training.push_back({{}, calls[n].rows});
+    }
+    const std::vector<BlobRef> outputs = runner_.run(std::move(calls));
+    for (std::size_t n = 0; n < of_training; ++n) {
+      training[n].blob = outputs[n];
+    }
+    encoded.cell_sums = sum_cells(encoded.plan.crosses, training, runner_);
+    for (const BlobRef& output : outputs) {
       (encoded.training.size() < of_training ? encoded.training : encoded.validation)
           .push_back(runner_.load(output));
     }
@@ -282,6 +292,7 @@ void register_table_stages() {
   job::register_stage("profile", reporting_errors<profile_stage>);
   job::register_stage("plan", reporting_errors<plan_stage>);
   job::register_stage("encode", reporting_errors<encode_stage>);
+  register_cross_stages();
 }
 
 EncodedTable encode_table(const TableSource& source, StageRunner& runner) {

@@ -73,7 +73,7 @@ class CustomLearner : public ServiceTest {
     ASSERT_EQ(status.registered, "m@1") << status.message;
     const job::AssembledModel local =
         pipeline::train_locally({specification_, blobs_}, {.threads = 2});
-    EXPECT_EQ(status.parameters_sha256, wire::to_wire(ml::parameters_digest(local.file.members)));
+    EXPECT_EQ(status.parameters_sha256, wire::to_wire(formats::parameters_digest(local.file)));
     EXPECT_EQ(status.metrics, local.metrics);
 
     const auto version = coordinator_->models().resolve("m@1");

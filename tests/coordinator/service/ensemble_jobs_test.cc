@@ -83,7 +83,7 @@ TEST_F(EnsembleJobs, KeepTheirModelWithoutRegisteringIt) {
       wire::blob_from(coordinator_->results().model("job").file, "the model"));
   const formats::ModelFile assembled = formats::decode_model(file.bytes, "the model");
   EXPECT_EQ(assembled.members.size(), 2U);
-  EXPECT_EQ(wire::to_wire(ml::parameters_digest(assembled.members)), status.parameters_sha256);
+  EXPECT_EQ(wire::to_wire(formats::parameters_digest(assembled)), status.parameters_sha256);
 }
 
 }  // namespace

@@ -99,6 +99,7 @@ TEST_F(ModelReportTest, DescribesATrainedVersion) {
                             {"errors",
                              {{{"round", 1}, {"validation_error", 0.5}},
                               {{"round", 3}, {"validation_error", 0.25}}}},
+                            {"crosses", nlohmann::json::array()},
                             {"confusion",
                              {{"classes", 2},
                               {"counts",

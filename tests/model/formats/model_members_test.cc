@@ -72,7 +72,7 @@ TEST(ModelMembers, OfDifferentLearnersAreAveragedAndHashedInOrder) {
   ml::Predictor(model.problem, model.members).predict_outputs({2, 2, rows.data()}, all.data());
   EXPECT_DOUBLE_EQ(all[0], (networks[0] + 40) / 2);
   EXPECT_DOUBLE_EQ(all[1], (networks[1] + 20) / 2);
-  EXPECT_EQ(ml::parameters_digest(model.members),
+  EXPECT_EQ(formats::parameters_digest(model),
             sha256(file_bytes(model).substr(encode_model_header(model).size())));
 }
 

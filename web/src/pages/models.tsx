@@ -177,6 +177,7 @@ function Lineage({ model }: { model: Api["ModelDetails"] }) {
               .map(({ count, learner, topology }) => `${count} × ${learner} ${topology}`)
               .join(", "),
           }),
+          ...(model.crosses.length > 0 && { Crosses: model.crosses.join("; ") }),
           File: bytes(model.file_bytes),
         }}
       />

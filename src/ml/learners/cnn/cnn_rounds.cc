@@ -132,20 +132,24 @@ class CnnRounds final : public FitInRounds {
                                                        : std::vector<Blob>();
   }
 
-  [[nodiscard]] std::string run(const LearnerData& data,
+  [[nodiscard]] std::string run(const ShardOfFit& part,
                                 std::string_view bytes,
-                                std::span<const Blob> attached,
                                 const FitControl& control) const override {
     const CnnMessage message = CnnMessage::decode(bytes);
     const CnnRequest request = message.at.request;
     // An idle shard also opens its trainer, so that all of them load their libraries at once.
     const auto trainer = control.open_trainer(config_, control.threads, control.stop);
-    ImageShard shard(
-        config_, *static_cast<const BorrowedShard*>(data.rows.get()), *trainer, message.at.shards);
+    ImageShard shard(config_,
+                     *static_cast<const BorrowedShard*>(part.data.rows.get()),
+                     *trainer,
+                     message.at.shards);
     if (request == CnnRequest::kInitialize || request == CnnRequest::kExport) {
-      return attached.empty()
+      return part.attachments.empty()
                  ? "idle"
-                 : run_alone(request, CnnMessage::decode(*attached.front().bytes), shard, *trainer);
+                 : run_alone(request,
+                             CnnMessage::decode(*part.attachments.front().bytes),
+                             shard,
+                             *trainer);
     }
     trainer->load_weights(message.weights);
     if (request == CnnRequest::kTrain) {

@@ -215,7 +215,7 @@ class PreparedMlp final : public PreparedMember {
                                 parameters_.data(),
                                 raw.data());
     } else {
-      kernel.compact->raw_outputs(batch.floats(), rows.rows, parameters_.data(), raw.data());
+      kernel.compact->raw_outputs(batch.compact(), rows.rows, parameters_.data(), raw.data());
     }
     std::ranges::copy(raw, outputs);
     for (std::size_t row = 0; row < rows.rows; ++row) {

@@ -116,14 +116,15 @@ MemberPtr MlpLearner::member(std::string_view parameters, double inverse_tempera
 }
 
 bool MlpLearner::underfits(std::span<const FitRecord* const> fits, Growth growth) const {
-  constexpr double kStillImproving = 0.9;
+  // A large table has only one fit per candidate, whose best epoch is partly chance.
+  const double still_improving = growth == Growth::kGradual ? 0.75 : 0.9;
   double best_epochs = 0;
   for (const FitRecord* const record : fits) {
     best_epochs += record->best_epoch;
   }
   // If the candidate with sparse inputs wins, a small table is limited by noise, not by capacity.
   return (growth == Growth::kGradual || config_.input_l1 == 0) &&
-         best_epochs >= kStillImproving * config_.epochs * static_cast<double>(fits.size());
+         best_epochs >= still_improving * config_.epochs * static_cast<double>(fits.size());
 }
 
 LearnerPtr MlpLearner::larger(Growth growth) const {

@@ -25,6 +25,7 @@ class MlpLearner final : public Learner {
   [[nodiscard]] HyperparameterValues hyperparameters() const override;
   [[nodiscard]] nlohmann::ordered_json summary() const override;
   [[nodiscard]] FitCost cost(std::uint64_t rows) const override;
+  [[nodiscard]] std::uint32_t cross_inputs() const override { return config_.inputs.cross_inputs; }
   /// The rows of the result are Samples.
   [[nodiscard]] LearnerData prepare(const BorrowedShard& shard) const override;
   [[nodiscard]] std::string data_key() const override;

@@ -27,6 +27,7 @@ class MlpMember final : public Member {
   [[nodiscard]] MemberDescription description() const override;
   [[nodiscard]] std::vector<Tensor> tensors() const override;
   [[nodiscard]] MemberSettings settings() const override;
+  [[nodiscard]] std::uint32_t cross_inputs() const override { return spec_.inputs.cross_inputs; }
   [[nodiscard]] std::unique_ptr<const PreparedMember> prepare(
       const Problem& problem) const override;
 

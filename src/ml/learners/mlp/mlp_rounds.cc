@@ -8,7 +8,6 @@
 #include "ml/ensemble/fit_start.h"
 #include "ml/ensemble/member.h"
 #include "ml/ensemble/resumable_fit.h"
-#include "ml/inputs/target_statistics.h"
 #include "ml/learners/mlp/search.h"
 #include "ml/learners/mlp/shard_round.h"
 #include "ml/numerics/flush_subnormals.h"
@@ -18,11 +17,9 @@
 namespace gradmill::ml {
 namespace {
 
-/// The positions in RoundState::blobs. The results of merge_target_statistics() come last.
-enum RoundBlob : std::size_t { kNextMessage, kBestMessage, kOuterState, kFirstTables };
+/// The positions in RoundState::blobs.
+enum RoundBlob : std::size_t { kNextMessage, kBestMessage, kOuterState };
 
-/// Target statistics are cross-fitted on this many sets of shards.
-constexpr std::size_t kStatisticsPartsMax = 8;
 constexpr std::uint64_t kRoundValidationsMax = 16;
 constexpr double kOuterMomentum = 0.7;
 
@@ -47,11 +44,6 @@ struct OuterState {
                     curve);
   }
 };
-
-Blob round_blob(std::string bytes) {
-  const BlobRef ref = {{}, bytes.size()};
-  return {ref, share_bytes(std::move(bytes))};
-}
 
 /// Adds `factor` times `values` to `sum`, which takes their size if it is empty.
 template <class T>
@@ -119,18 +111,9 @@ class RoundMerge {
   }
 
   void initialize() {
-    const bool has_statistics = rule_.inputs.statistics_size() > 0;
-    std::vector parts(std::min(answers_.size(), kStatisticsPartsMax),
-                      std::vector<double>(has_statistics ? label_summary_size(rule_.inputs) : 0));
     for (std::size_t shard = 0; shard < answers_.size(); ++shard) {
       if (const RoundAnswer<T> answer = answer_of(shard); answer.weight > 0) {
-        add_multiple(parts[shard % parts.size()], answer.label_summary, 1);
         add_multiple(message_.relevance, answer.relevance, answer.weight / total_weight_);
-      }
-    }
-    if (has_statistics) {
-      for (const std::vector<float>& tables : merge_target_statistics(rule_.inputs, parts)) {
-        next_.blobs.push_back(round_blob(bytes_from<float>(tables)));
       }
     }
     std::vector<T>& flat = message_.layers = seeded_parameters<T>(
@@ -260,14 +243,9 @@ class RoundMerge {
   void finish() {
     FitRecord record = {.spec = message_.spec, .best_epoch = outer_.best.best_epoch};
     for (std::size_t shard = 0; shard < answers_.size(); ++shard) {
-      HeldOut part = answer_of(shard).held_out;
-      for (std::uint32_t& row : part.rows) {
-        row = static_cast<std::uint32_t>(row * answers_.size() + shard);
-      }
-      record.held_out.append(part);
+      append_shard_rows(answer_of(shard).held_out, shard, answers_.size(), record.held_out);
     }
-    const std::string parameters = bytes_from<T>(flat_parameters(
-        rule_, message_, next_.blobs.size() > kFirstTables ? &next_.blobs[kFirstTables] : nullptr));
+    const std::string parameters = bytes_from<T>(flat_parameters(rule_, message_));
     record.parameters = record.spec.keeps_member ? std::string_view(parameters) : "";
     next_.result = {.delta = encode_fit_record(record),
                     .epochs = outer_.kept_epoch,
@@ -299,26 +277,16 @@ class MlpInRounds final : public FitInRounds {
     return {{first, first, round_blob(encode_fields(outer))}};
   }
 
-  [[nodiscard]] std::vector<Blob> attachments(std::span<const Blob> state,
-                                              std::size_t shard) const override {
-    if (state.size() <= kFirstTables + 1) {
-      return {};
-    }
-    const std::span<const Blob> of_parts = state.subspan(kFirstTables + 1);
-    return {state[kFirstTables], of_parts[shard % of_parts.size()]};
-  }
-
-  [[nodiscard]] std::string run(const LearnerData& shard,
+  [[nodiscard]] std::string run(const ShardOfFit& shard,
                                 std::string_view bytes,
-                                std::span<const Blob> tables,
                                 const FitControl& control) const override {
     const auto message = decode_fields<RoundMessage<T>>(bytes);
     const auto& samples =
-        std::get<SampleRows<T>>(static_cast<const Samples*>(shard.rows.get())->layout);
+        std::get<SampleRows<T>>(static_cast<const Samples*>(shard.data.rows.get())->layout);
     const TrainingConfig own = member_rule(rule_, message.spec.fold % rule_.members);
     RoundAnswer<T> answer;
     with_team(training_team_size(control.threads),
-              [&] { answer = run_shard_round(own, samples, message, tables, control); });
+              [&] { answer = run_shard_round(own, samples, message, control); });
     return encode_fields(answer);
   }
 
@@ -330,8 +298,7 @@ class MlpInRounds final : public FitInRounds {
   }
 
   [[nodiscard]] std::uint64_t answer_bytes_max() const override {
-    return checkpoint_bytes_max(rule_) +
-           sizeof(double) * (label_summary_size(rule_.inputs) + 3 * kHeldOutValuesMax);
+    return checkpoint_bytes_max(rule_) + sizeof(double) * 3 * kHeldOutValuesMax;
   }
 
  private:
@@ -347,8 +314,9 @@ RoundSchedule round_schedule(const TrainingConfig& rule,
   constexpr double kWorkPerShuffledRow = 5000;
   constexpr double kWorkPerByte =
       2500;  // Of all shards, because they share the coordinator's link.
-  // A short fit converges better with more rounds, and gets them while its traffic is negligible.
-  constexpr double kNegligibleBytes = 32e6;
+  // A short fit converges better with more rounds, especially on many shards, and gets them while
+  // its traffic per shard is negligible.
+  constexpr double kNegligibleBytesPerShard = 12e6;
   const std::uint64_t mean_rows =
       std::reduce(shard_rows.begin(), shard_rows.end()) / shard_rows.size();
   const auto rows = static_cast<double>(mean_rows);
@@ -358,7 +326,9 @@ RoundSchedule round_schedule(const TrainingConfig& rule,
   const double worthwhile =
       fit_work(rule, mean_rows) /
       (kWorkPerTask + kWorkPerByte * answer_bytes + kWorkPerShuffledRow * rows);
-  const double fewest = std::clamp(kNegligibleBytes / answer_bytes, 8.0, 32.0);
+  const auto shards = static_cast<double>(shard_rows.size());
+  const double fewest =
+      std::clamp(kNegligibleBytesPerShard * shards / answer_bytes, 8.0, shards > 8 ? 64.0 : 32.0);
   const double steps = rule.epochs * std::ceil(rows * (1 - 1.0 / rule.members) / rule.batch_size);
   const double rounds =
       std::floor(std::min<double>({std::max(fewest, worthwhile), steps, kStepsMax}));

@@ -5,10 +5,10 @@
 #include <tuple>
 #include <vector>
 
-#include "ml/ensemble/byte_archive.h"
 #include "ml/ensemble/fold_metrics.h"
 #include "ml/learners/mlp/mlp_rounds.h"
 #include "ml/rounds/quantization.h"
+#include "ml/rounds/round_codec.h"
 
 namespace gradmill::ml {
 
@@ -33,7 +33,7 @@ struct RoundMessage {
   FitSpec spec{};
   RoundSchedule schedule{};
   CurveMetric metric{};
-  /// Round 0 summarises the labels. Rounds beyond the schedule do not train.
+  /// Round 0 measures the relevance of the inputs. Rounds beyond the schedule do not train.
   std::uint32_t round = 0;
   bool validates = false;              ///< Whether to score these parameters on the held-out rows.
   std::uint64_t predicted_values = 0;  ///< If positive, the most held-out outputs to return.
@@ -66,7 +66,6 @@ struct RoundMessage {
 template <class T>
 struct RoundAnswer {
   double weight = 0;  ///< Of the shard's training rows. If it is 0, only held-out rows were used.
-  std::vector<double> label_summary{};
   std::vector<float> relevance{};
 
   double training_loss = 0;  ///< The mean per row.
@@ -81,7 +80,6 @@ struct RoundAnswer {
 
   auto fields() {
     return std::tuple_cat(std::tie(weight,
-                                   label_summary,
                                    relevance,
                                    training_loss,
                                    layer_deltas.scales,
@@ -99,39 +97,14 @@ struct RoundAnswer {
   }
 };
 
-inline constexpr const char* kMalformedRound = "the data of a round is malformed";
-
-/// Serialises the fields() of `value`, which it does not change.
-[[nodiscard]] std::string encode_fields(auto& value) {
-  ArchiveWriter writer;
-  std::apply([&](const auto&... field) { (writer.field(field), ...); }, value.fields());
-  return std::move(writer.bytes);
-}
-
-/// The inverse of encode_fields(). Throws Error(kInvalidInput).
-template <class Value>
-[[nodiscard]] Value decode_fields(std::string_view bytes) {
-  Value value;
-  ArchiveReader reader = {bytes, kMalformedRound};
-  std::apply([&](auto&... field) { (reader.field(field), ...); }, value.fields());
-  return value;
-}
-
-/// Returns a member's flat parameters. `tables` has its target statistics as floats, or is null.
+/// Returns a member's flat parameters.
 template <class T>
 [[nodiscard]] std::vector<T> flat_parameters(const TrainingConfig& rule,
-                                             const RoundMessage<T>& message,
-                                             const Blob* tables) {
+                                             const RoundMessage<T>& message) {
   std::vector<T> flat = message.layers;
-  const std::vector<float> statistics =
-      tables == nullptr ? std::vector<float>()
-                        : parameters_from<float>(tables->bytes->substr(
-                              0, tables->bytes->size() / sizeof(float) * sizeof(float)));
   const std::size_t embeddings = member_spec(rule).embedding_size();
-  flat.reserve(flat.size() + embeddings + statistics.size());
   flat.resize(flat.size() + embeddings);
   message.embeddings.add_to(std::span(flat).last(embeddings), rule.topology.units[1]);
-  flat.insert(flat.end(), statistics.begin(), statistics.end());
   return flat;
 }
 

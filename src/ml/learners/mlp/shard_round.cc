@@ -5,7 +5,6 @@
 
 #include "ml/ensemble/fit_start.h"
 #include "ml/inputs/input_relevance.h"
-#include "ml/inputs/target_statistics.h"
 
 namespace gradmill::ml {
 namespace {
@@ -25,17 +24,18 @@ class ShardRound {
         rows_(split_fold(samples, message.spec, rule.members)),
         trainer_(rule, control.threads) {}
 
-  RoundAnswer<T> run(std::span<const Blob> tables) {
+  RoundAnswer<T> run() {
     for (const std::uint32_t row : rows_.training) {
       answer_.weight += samples_.weights().empty() ? 1 : samples_.weights()[row];
     }
     if (!rows_.held_out.empty() && (message_.validates || message_.predicted_values > 0)) {
-      evaluate(tables.empty() ? nullptr : &tables.front());
+      evaluate();
     }
-    if (!rows_.training.empty() && message_.round == 0) {
-      summarize();
+    if (!rows_.training.empty() && message_.round == 0 && uses_relevance(rule_)) {
+      const LabelVariance labels(samples_, rows_.training, rule_.topology.outputs());
+      answer_.relevance = input_relevance(rule_.inputs, labels, rule_.relevance_power);
     } else if (!rows_.training.empty() && message_.trains()) {
-      const std::vector<T> start = resume(tables.empty() ? nullptr : &tables.back());
+      const std::vector<T> start = resume();
       train();
       write_update(start);
     }
@@ -43,22 +43,8 @@ class ShardRound {
   }
 
  private:
-  void summarize() {
-    const bool has_statistics = rule_.inputs.statistics_size() > 0;
-    if (!has_statistics && !uses_relevance(rule_)) {
-      return;
-    }
-    const LabelVariance labels(samples_, rows_.training, rule_.topology.outputs());
-    if (has_statistics) {
-      answer_.label_summary = summarize_labels(rule_.inputs, labels);
-    }
-    if (uses_relevance(rule_)) {
-      answer_.relevance = input_relevance(rule_.inputs, labels, rule_.relevance_power);
-    }
-  }
-
-  void evaluate(const Blob* tables) {
-    trainer_.start(rule_, flat_parameters(rule_, message_, tables));
+  void evaluate() {
+    trainer_.start(rule_, flat_parameters(rule_, message_));
     trainer_.kernel().set_stop_token(control_.stop);
     const T* const block = trainer_.block().data();
     if (message_.validates) {
@@ -78,13 +64,13 @@ class ShardRound {
   }
 
   /// Returns the parameters that the round starts from.
-  std::vector<T> resume(const Blob* tables) {
+  std::vector<T> resume() {
     require_input(message_.layers.size() == parameter_count(rule_.topology) &&
                       message_.accumulators.size() == rule_.inputs.embedding_rows(),
                   kMalformedRound);
     const RoundOptimizerState<T>& optimizer = message_.optimizer;
     TrainerSnapshot<T> snapshot = {
-        flat_parameters(rule_, message_, tables),
+        flat_parameters(rule_, message_),
         std::vector<T>(rule_.optimizer == Optimizer::kSgd ? 0 : message_.layers.size()),
         from_bfloat16<T>(optimizer.second_moments),
         optimizer.beta1_power,
@@ -92,7 +78,7 @@ class ShardRound {
         message_.accumulators};
     snapshot.inputs.insert(
         snapshot.inputs.end(), optimizer.input_scales.begin(), optimizer.input_scales.end());
-    trainer_.start(rule_, snapshot.parameters, {.relevance = message_.relevance});
+    trainer_.start(rule_, snapshot.parameters, message_.relevance);
     require_input(message_.round == 1 || trainer_.restore(snapshot), kMalformedRound);
     return std::move(snapshot.parameters);
   }
@@ -150,20 +136,17 @@ template <class T>
 RoundAnswer<T> run_shard_round(const TrainingConfig& rule,
                                const SampleRows<T>& samples,
                                const RoundMessage<T>& message,
-                               std::span<const Blob> tables,
                                const FitControl& control) {
-  return ShardRound<T>(rule, samples, message, control).run(tables);
+  return ShardRound<T>(rule, samples, message, control).run();
 }
 
 template RoundAnswer<float> run_shard_round(const TrainingConfig&,
                                             const SampleRows<float>&,
                                             const RoundMessage<float>&,
-                                            std::span<const Blob>,
                                             const FitControl&);
 template RoundAnswer<double> run_shard_round(const TrainingConfig&,
                                              const SampleRows<double>&,
                                              const RoundMessage<double>&,
-                                             std::span<const Blob>,
                                              const FitControl&);
 
 }  // namespace gradmill::ml

@@ -6,13 +6,11 @@
 
 namespace gradmill::ml {
 
-/// Answers an untrusted `message`. `tables` are the target statistics for held-out rows and for
-/// this shard's training rows, if there are any. Throws Error(kInvalidInput) if a size is wrong.
+/// Answers an untrusted `message`. Throws Error(kInvalidInput) if a size is wrong.
 template <class T>
 [[nodiscard]] RoundAnswer<T> run_shard_round(const TrainingConfig& rule,
                                              const SampleRows<T>& samples,
                                              const RoundMessage<T>& message,
-                                             std::span<const Blob> tables,
                                              const FitControl& control);
 
 }  // namespace gradmill::ml

@@ -7,28 +7,16 @@
 #include "base/checksum.h"
 #include "ml/ensemble/byte_archive.h"
 #include "ml/ensemble/fit_start.h"
-#include "ml/inputs/target_statistics.h"
 #include "ml/learners/trees/boosting_loss.h"
 #include "ml/learners/trees/tree_grower.h"
 #include "ml/learners/trees/tree_inputs.h"
 #include "ml/learners/trees/tree_member.h"
 #include "ml/metrics/losses.h"
 #include "ml/numerics/flush_subnormals.h"
-#include "ml/numerics/split_mix.h"
+#include "ml/numerics/random_draws.h"
 
 namespace gradmill::ml {
 namespace {
-
-/// Keeps a uniform sample of at most `count` rows, in order (Knuth's Algorithm S).
-void keep_sample(std::vector<std::uint32_t>& rows, std::uint32_t count, SplitMix64 random) {
-  std::uint32_t kept = 0;
-  for (std::size_t n = 0; n < rows.size(); ++n) {
-    if (random.below(static_cast<std::uint32_t>(rows.size() - n)) < count - kept) {
-      rows[kept++] = rows[n];
-    }
-  }
-  rows.resize(kept);
-}
 
 /// Rows with the inputs and the current predictions of the trees.
 struct BoostedRows {
@@ -77,7 +65,7 @@ class Boosting {
     }
     training_.predict(model_);
     held_out_.predict(model_);
-    TreeGrower grower(config_, training_.inputs, config_.inputs.dense_inputs());
+    TreeGrower grower(config_, training_.inputs);
     while (step(grower)) {
       if (control_.yield.stop_requested()) {
         return {encode_checkpoint(), {}, std::move(progress_)};
@@ -95,38 +83,17 @@ class Boosting {
     auto [training, held_out] = split_fold(samples_, spec_, config_.folds);
     require_input(!training.empty() && !held_out.empty(),
                   "invalid ensemble task: it has no training rows or no held-out rows");
-    TargetStatistics statistics;
-    if (config_.inputs.statistics_size() > 0) {
-      RowGroups blocks(training.size());
-      std::ranges::transform(training, blocks.begin(), [&](std::uint32_t row) {
-        return samples_.block(row, config_.folds);
-      });
-      statistics = fit_target_statistics(
-          config_.inputs, LabelVariance(samples_, training, config_.problem.outputs), blocks);
-    }
-    const std::size_t per_row = statistics.rows.size() / (std::size_t{training.back()} + 1);
-    model_.statistics = std::move(statistics.tables);
     keep_sample(training, config_.rows_max, random_for(0));
-    training_ = expanded(std::move(training), [&](std::size_t row) {
-      return RowStatistics{.cross_fitted = statistics.rows.data() + row * per_row};
-    });
+    training_ = expanded(std::move(training));
     truth_ = held_out_truth(samples_, held_out, kHeldOutValuesMax / config_.problem.outputs);
-    held_out_ = expanded(truth_.rows, [&](std::size_t /*row*/) {
-      return RowStatistics{.tables = model_.statistics.data()};
-    });
+    held_out_ = expanded(truth_.rows);
     for (const std::uint32_t row : training_.rows) {
       weights_.add(loss_.weight(row));
     }
   }
 
-  [[nodiscard]] BoostedRows expanded(std::vector<std::uint32_t> rows,
-                                     const auto& statistics_of) const {
-    const std::size_t width = config_.inputs.dense_inputs();
-    std::vector<float> inputs(rows.size() * width);
-    for (std::size_t n = 0; n < rows.size(); ++n) {
-      const float* const row = samples_.compact_values() + rows[n] * samples_.features();
-      write_tree_inputs(config_.inputs, row, statistics_of(rows[n]), &inputs[n * width]);
-    }
+  [[nodiscard]] BoostedRows expanded(std::vector<std::uint32_t> rows) const {
+    std::vector<float> inputs = tree_inputs(config_.inputs, samples_.compact(), rows);
     return {std::move(rows), std::move(inputs)};
   }
 
@@ -136,10 +103,10 @@ class Boosting {
     const std::size_t width = model_.bias.size();
     const double scale = 1 / weights_.value();  // The penalties assume a mean weight of 1.
     SplitMix64 random = random_for(1 + round_);
-    grower.restart(random.below(INT32_MAX));
+    grower.restart(config_, random.below(INT32_MAX));
     std::vector<double> margins = training_.margins;
-    std::vector<float> gradients;
-    std::vector<float> hessians;
+    std::vector<float> gradients(margins.size());
+    std::vector<float> hessians(margins.size());
     for (std::uint32_t round = 0; round < step_rounds_; ++round) {
       if (control_.stop.stop_requested()) {
         return std::nullopt;
@@ -147,18 +114,16 @@ class Boosting {
       if (round > 0) {
         std::ranges::transform(training_.margins, grower.sums(), margins.begin(), std::plus<>());
       }
-      gradients.assign(margins.size(), 0);
-      hessians.assign(margins.size(), 0);
-      for (std::size_t at = 0; const std::uint32_t row : training_.rows) {
-        if (random.below(kLevels) < config_.row_fraction * kLevels) {
-          loss_.differentiate(
-              row, &margins[at], scale * loss_.weight(row), &gradients[at], &hessians[at]);
+      loss_.differentiate(training_.rows, margins.data(), scale, gradients.data(), hessians.data());
+      for (std::size_t at = 0; at < margins.size(); at += width) {
+        if (random.below(kLevels) >= config_.row_fraction * kLevels) {
+          std::fill_n(&gradients[at], width, 0.0F);
+          std::fill_n(&hessians[at], width, 0.0F);
         }
-        at += width;
       }
       grower.grow(gradients, hessians);
     }
-    return grower.forest();
+    return grower.take_forest();
   }
 
   /// Adds trees and validates them. Returns whether to take another step.
@@ -176,7 +141,7 @@ class Boosting {
     if (loss < best_.loss) {
       best_ = {round_, model_.forest.nodes(), loss};
     }
-    report_progress(error);
+    report_progress(metric_of(config_.problem.objective, error, 1));
     return round_ < std::min(config_.rounds, best_.round + config_.patience) &&
            model_.forest.nodes() < config_.nodes_max;
   }

@@ -23,18 +23,24 @@ class BoostingLoss {
   /// Returns nearly the best constant margins for `rows`.
   [[nodiscard]] std::vector<float> bias(std::span<const std::uint32_t> rows);
 
-  /// Writes the first and second derivatives of a row's loss, multiplied by `factor`.
-  void differentiate(
-      std::uint32_t row, const double* margins, double factor, float* gradients, float* hessians);
+  /// Writes the first and second derivatives of the losses of `rows`, multiplied by their weights
+  /// and by `scale`. All three arrays are [rows, trees_per_round()].
+  void differentiate(std::span<const std::uint32_t> rows,
+                     const double* margins,
+                     double scale,
+                     float* gradients,
+                     float* hessians);
 
   struct Means {
     double loss = 0;
-    double error = 0;  ///< See EpochMetrics::validation_error.
+    double error = 0;  ///< The zero-one loss, or the squared error.
   };
   /// Returns the weighted means over `rows`, whose margins are `margins`.
   [[nodiscard]] Means evaluate(std::span<const std::uint32_t> rows, const double* margins);
 
  private:
+  /// Sets `probabilities_`, [rows, trees_per_round()], for the classes that have trees.
+  void predict_classes(std::span<const double> margins);
   /// Sets `outputs_` to class probabilities or targets.
   void predict(const double* margins);
   [[nodiscard]] LinkLoss target_loss(std::uint32_t row, std::size_t k, double margin) const;
@@ -43,6 +49,7 @@ class BoostingLoss {
   const SampleRows<float>& samples_;
   const std::size_t width_ = trees_per_round(config_.problem);
   std::vector<double> outputs_;
+  std::vector<double> probabilities_;
 };
 
 }  // namespace gradmill::ml

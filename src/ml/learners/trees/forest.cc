@@ -56,27 +56,47 @@ PackedForest::PackedForest(const Forest& forest, std::size_t outputs)
   });
 }
 
+inline auto PackedForest::walk(const Group& group, const float* x) const
+    -> std::array<std::size_t, kGroupTrees> {
+  const Node* const nodes = nodes_.data();
+  std::array<std::size_t, kGroupTrees> at{};
+  std::ranges::copy(group.roots, at.begin());
+  for (std::size_t level = 0; level < group.depth; ++level) {
+    for (std::size_t& n : at) {
+      const Node& node = nodes[n];
+      n += node.to_first_child + std::size_t{x[node.feature] >= node.threshold};
+    }
+  }
+  return at;
+}
+
 void PackedForest::add_to(const float* inputs,
                           std::size_t rows,
                           std::size_t width,
                           double* sums) const {
-  const Node* const nodes = nodes_.data();
   for (const Group& group : groups_) {
     for (std::size_t row = 0; row < rows; ++row) {
-      const float* const x = inputs + row * width;
-      std::array<std::size_t, kGroupTrees> at{};
-      std::ranges::copy(group.roots, at.begin());
-      for (std::size_t level = 0; level < group.depth; ++level) {
-        for (std::size_t& n : at) {
-          const Node& node = nodes[n];
-          n += node.to_first_child + std::size_t{x[node.feature] >= node.threshold};
-        }
-      }
       double& sum = sums[row * outputs_ + group.output];
-      for (const std::size_t leaf : at) {
+      for (const std::size_t leaf : walk(group, inputs + row * width)) {
         sum += values_[leaf];
       }
     }
+  }
+}
+
+void PackedForest::find_leaves(const float* inputs,
+                               std::size_t rows,
+                               std::size_t width,
+                               std::uint16_t* leaves,
+                               std::size_t stride) const {
+  for (std::size_t first = 0; const Group& group : groups_) {
+    for (std::size_t row = 0; row < rows; ++row) {
+      const std::array<std::size_t, kGroupTrees> at = walk(group, inputs + row * width);
+      for (std::size_t k = 0; k < kGroupTrees && group.roots[k] != 0; ++k) {
+        leaves[(first + k) * stride + row] = static_cast<std::uint16_t>(at[k] - group.roots[k]);
+      }
+    }
+    first += kGroupTrees;
   }
 }
 

@@ -67,6 +67,13 @@ class PackedForest {
   /// Adds the trees' values for `inputs`, [rows, width], to `sums`, [rows, outputs]. Each sum is
   /// taken in the order of the trees.
   void add_to(const float* inputs, std::size_t rows, std::size_t width, double* sums) const;
+  /// Writes the leaf that each row reaches, as a TreeNode::number, to `leaves`, [trees, stride].
+  /// The forest must have one output.
+  void find_leaves(const float* inputs,
+                   std::size_t rows,
+                   std::size_t width,
+                   std::uint16_t* leaves,
+                   std::size_t stride) const;
 
   [[nodiscard]] std::size_t bytes() const {
     return nodes_.size() * (sizeof(Node) + sizeof(float)) + groups_.size() * sizeof(Group);
@@ -87,6 +94,9 @@ class PackedForest {
     std::size_t depth = 0;
     std::size_t output = 0;
   };
+
+  /// Returns the node at which each tree of `group` ends for the inputs `x`.
+  [[nodiscard]] std::array<std::size_t, kGroupTrees> walk(const Group& group, const float* x) const;
 
   std::size_t outputs_;
   std::vector<Node> nodes_;

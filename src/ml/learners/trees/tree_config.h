@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <vector>
 
 #include "ml/input_layout.h"
 #include "ml/link.h"
@@ -28,6 +29,8 @@ struct TreeConfig {
   std::uint32_t bins = 255;             ///< max_bin
   std::uint32_t rows_max = UINT32_MAX;  ///< A fit with more training rows draws this many.
   std::uint32_t nodes_max = 250'000;    ///< A fit stops once its trees have this many nodes.
+  /// The inputs that get only a few bins, so that trees cannot memorise short ranges of them.
+  std::vector<std::uint32_t> coarse_inputs{};
 };
 
 /// Returns the number of trees in a boosting round. Two classes need only the second one's logit.

@@ -1,7 +1,7 @@
 #include "ml/learners/trees/tree_grower.h"
 
 #include <algorithm>
-#include <cmath>
+#include <utility>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -9,6 +9,7 @@
 #include <xgboost/version_config.h>
 
 #include "base/error.h"
+#include "ml/numerics/bin_thresholds.h"
 
 namespace gradmill::ml {
 namespace {
@@ -26,28 +27,45 @@ void call_xgboost(auto* function, auto... arguments) {
   }
 }
 
-/// Returns ascending thresholds that divide `values` into at most `bins` bins. A bin gets an equal
-/// share of the remaining rows, or a single value if there are enough bins for that.
-std::vector<float> bin_thresholds(std::vector<float> values, std::size_t bins) {
-  std::ranges::sort(values);
-  std::vector<std::size_t> starts;  // Of all distinct values but the least.
-  for (std::size_t n = 1; n < values.size(); ++n) {
-    if (values[n - 1] < values[n]) {
-      starts.push_back(n);
-    }
-  }
-  std::vector<float> thresholds;
-  for (std::size_t n = 0, first = 0; n < starts.size(); ++n) {
-    const std::size_t bins_left = bins - thresholds.size();
-    if (starts.size() - n < bins_left || (starts[n] - first) * bins_left >= values.size() - first) {
-      first = starts[n];
-      // Not halfway, where a new round number could lie, whose side would depend on its rounding.
-      const float middle = 0.513F * values[first - 1] + 0.487F * values[first];
-      thresholds.push_back(middle > values[first - 1] && middle < values[first] ? middle
-                                                                                : values[first]);
-    }
-  }
-  return thresholds;
+std::string array_interface(std::span<const float> values, std::size_t width) {
+  return fmt::format(R"({{"data":[{},true],"shape":[{},{}],"typestr":"<f4","version":3}})",
+                     reinterpret_cast<std::uintptr_t>(values.data()),
+                     values.size() / width,
+                     width);
+}
+
+/// Returns a matrix that keeps only a byte or two of each of `values`, [rows, width]. It has the
+/// bins of `reference`, unless that is null.
+DMatrixHandle quantile_matrix(std::span<const float> values,
+                              std::size_t width,
+                              std::uint32_t bins,
+                              DMatrixHandle reference) {
+  struct Source {
+    std::string array;
+    DMatrixHandle proxy = nullptr;
+    bool is_read = false;
+  } source = {array_interface(values, width)};
+  call_xgboost(XGProxyDMatrixCreate, &source.proxy);
+  const std::unique_ptr<void, int (*)(void*)> proxy(source.proxy, &XGDMatrixFree);
+  DataIterResetCallback* const reset = [](void* from) {
+    static_cast<Source*>(from)->is_read = false;
+  };
+  XGDMatrixCallbackNext* const next = [](void* from) {
+    Source& own = *static_cast<Source*>(from);
+    return static_cast<int>(!std::exchange(own.is_read, true) &&
+                            XGProxyDMatrixSetDataDense(own.proxy, own.array.c_str()) == 0);
+  };
+  const std::string settings = fmt::format(R"({{"missing":NaN,"nthread":1,"max_bin":{}}})", bins);
+  DMatrixHandle matrix = nullptr;
+  call_xgboost(XGQuantileDMatrixCreateFromCallback,
+               static_cast<void*>(&source),
+               source.proxy,
+               reference,
+               reset,
+               next,
+               settings.c_str(),
+               &matrix);
+  return matrix;
 }
 
 }  // namespace
@@ -60,16 +78,25 @@ std::string xgboost_version() {
   return fmt::format("{}.{}.{}", major, minor, patch);
 }
 
-TreeGrower::TreeGrower(const TreeConfig& config, std::vector<float> inputs, std::size_t width)
-    : config_(config), matrix_(nullptr, &XGDMatrixFree), booster_(nullptr, &XGBoosterFree) {
+TreeGrower::TreeGrower(const TreeConfig& config, std::vector<float> inputs)
+    : bins_(config.bins + 1),  // Enough for XGBoost to keep every bin.
+      matrix_(nullptr, &XGDMatrixFree),
+      booster_(nullptr, &XGBoosterFree) {
+  constexpr std::size_t kSortedRowsMin = 16'384;
+  constexpr std::uint32_t kCoarseBins = 8;
+  const std::size_t width = config.inputs.dense_inputs();
   const std::size_t rows = inputs.size() / width;
-  std::vector<float> values(rows);
+  const std::size_t stride = std::max<std::size_t>(1, rows / kSortedRowsMin);
+  std::vector<float> values(rows / stride);
   for (std::size_t input = 0; input < width; ++input) {
-    for (std::size_t row = 0; row < rows; ++row) {
-      values[row] = inputs[row * width + input];
+    for (std::size_t n = 0; n < values.size(); ++n) {
+      values[n] = inputs[n * stride * width + input];
     }
+    std::ranges::sort(values);
+    const bool is_coarse = std::ranges::count(config.coarse_inputs, input) > 0;
+    const std::uint32_t bins = is_coarse ? std::min(kCoarseBins, config.bins) : config.bins;
     // Constant inputs only cost time, but XGBoost needs at least one column.
-    if (std::vector<float> thresholds = bin_thresholds(values, config.bins);
+    if (std::vector<float> thresholds = bin_thresholds(values, bins);
         !thresholds.empty() || (columns_.empty() && input + 1 == width)) {
       columns_.push_back(static_cast<std::int32_t>(input));
       thresholds_.push_back(std::move(thresholds));
@@ -78,22 +105,23 @@ TreeGrower::TreeGrower(const TreeConfig& config, std::vector<float> inputs, std:
   float* bin = inputs.data();
   for (const float* row = bin; row < inputs.data() + inputs.size(); row += width) {
     for (std::size_t n = 0; n < columns_.size(); ++n) {
-      *bin++ = static_cast<float>(std::ranges::upper_bound(thresholds_[n], row[columns_[n]]) -
-                                  thresholds_[n].begin());
+      *bin++ = static_cast<float>(bin_of(thresholds_[n], row[columns_[n]]));
     }
   }
-  DMatrixHandle matrix = nullptr;
-  call_xgboost(XGDMatrixCreateFromMat_omp,
-               inputs.data(),
-               rows,
-               columns_.size(),
-               NAN,
-               &matrix,
-               /*nthread=*/1);
-  matrix_.reset(matrix);
+  // A few rows that have every bin spare XGBoost from searching all rows for them.
+  std::vector<float> all_bins;
+  for (std::size_t number = 0; number < config.bins; ++number) {
+    for (const std::vector<float>& thresholds : thresholds_) {
+      all_bins.push_back(static_cast<float>(std::min(number, thresholds.size())));
+    }
+  }
+  const Handle reference(quantile_matrix(all_bins, columns_.size(), bins_, nullptr),
+                         &XGDMatrixFree);
+  matrix_.reset(quantile_matrix({inputs.data(), bin}, columns_.size(), bins_, reference.get()));
 }
 
-void TreeGrower::restart(std::uint32_t seed) {
+void TreeGrower::restart(const TreeConfig& config, std::uint32_t seed) {
+  trees_per_round_ = trees_per_round(config.problem);
   booster_.reset();
   DMatrixHandle matrix = matrix_.get();
   BoosterHandle booster = nullptr;
@@ -107,31 +135,26 @@ void TreeGrower::restart(std::uint32_t seed) {
   set("tree_method", "hist");
   set("base_score", 0);
   set("seed", seed);
-  if (const std::uint32_t trees = trees_per_round(config_.problem); trees > 1) {
-    set("num_class", trees);
+  if (trees_per_round_ > 1) {
+    set("num_class", trees_per_round_);
   }
-  set("eta", config_.learning_rate);
-  set("max_depth", config_.depth);
-  set("colsample_bynode", config_.column_fraction);
-  set("min_child_weight", config_.min_child_weight);
-  set("lambda", config_.l2);
-  set("max_bin", config_.bins + 1);  // Enough to keep every bin.
+  set("eta", config.learning_rate);
+  set("max_depth", config.depth);
+  set("colsample_bynode", config.column_fraction);
+  set("min_child_weight", config.min_child_weight);
+  set("lambda", config.l2);
+  set("max_bin", bins_);
+  static_cast<void>(sums());  // From now on XGBoost updates them, which is faster than predicting.
 }
 
 void TreeGrower::grow(std::span<float> gradients, std::span<float> hessians) {
 #if XGBOOST_VER_MAJOR * 100 + XGBOOST_VER_MINOR >= 201
-  const auto array_interface = [width = trees_per_round(config_.problem)](std::span<float> values) {
-    return fmt::format(R"({{"data":[{},true],"shape":[{},{}],"typestr":"<f4","version":3}})",
-                       reinterpret_cast<std::uintptr_t>(values.data()),
-                       values.size() / width,
-                       width);
-  };
   call_xgboost(XGBoosterTrainOneIter,
                booster_.get(),
                matrix_.get(),
                /*iter=*/0,
-               array_interface(gradients).c_str(),
-               array_interface(hessians).c_str());
+               array_interface(gradients, trees_per_round_).c_str(),
+               array_interface(hessians, trees_per_round_).c_str());
 #else
   call_xgboost(XGBoosterBoostOneIter,
                booster_.get(),
@@ -153,11 +176,12 @@ std::span<const float> TreeGrower::sums() {
   return {values, shape[0] * shape[1]};
 }
 
-Forest TreeGrower::forest() {
+Forest TreeGrower::take_forest() {
   bst_ulong size = 0;
   const char* bytes = nullptr;
   call_xgboost(XGBoosterSaveModelToBuffer, booster_.get(), R"({"format":"ubj"})", &size, &bytes);
   const nlohmann::json model = nlohmann::json::from_ubjson(bytes, bytes + size);
+  booster_.reset();  // Its buffers are larger than the matrix.
   Forest forest;
   for (const nlohmann::json& tree :
        model.at("learner").at("gradient_booster").at("model").at("trees")) {

@@ -21,22 +21,29 @@ namespace gradmill::ml {
 /// All methods throw Error(kFailed) if the library fails.
 class TreeGrower {
  public:
-  /// Quantises `inputs`, which are finite and [rows, width]. `config` must outlive this object.
-  TreeGrower(const TreeConfig& config, std::vector<float> inputs, std::size_t width);
+  /// Quantises `inputs`, which are finite and [rows, config.inputs.dense_inputs()].
+  TreeGrower(const TreeConfig& config, std::vector<float> inputs);
 
-  /// Discards all trees. The next ones depend only on `seed` and on their gradients.
-  void restart(std::uint32_t seed);
+  /// Estimates the memory that each row takes while trees are grown.
+  [[nodiscard]] static constexpr std::uint64_t bytes_per_row(std::uint64_t width) {
+    return 16 + 2 * width;
+  }
+
+  /// Discards all trees. The next ones depend only on the arguments and on their gradients.
+  void restart(const TreeConfig& config, std::uint32_t seed);
   /// Grows one round of trees, given the loss's derivatives as [rows, trees_per_round()].
   void grow(std::span<float> gradients, std::span<float> hessians);
   /// Returns the sums of the trees in the same shape. They are valid until the next call.
   [[nodiscard]] std::span<const float> sums();
-  /// Returns the trees. A threshold lies between two values of the inputs.
-  [[nodiscard]] Forest forest();
+  /// Returns the trees, after which restart() must come next. A threshold lies between two values
+  /// of the inputs.
+  [[nodiscard]] Forest take_forest();
 
  private:
   using Handle = std::unique_ptr<void, int (*)(void*)>;
 
-  const TreeConfig& config_;
+  std::uint32_t bins_;
+  std::uint32_t trees_per_round_ = 1;
   std::vector<std::int32_t> columns_;           // The inputs that XGBoost sees.
   std::vector<std::vector<float>> thresholds_;  // Between the bins of each column.
   Handle matrix_;

@@ -5,6 +5,40 @@
 #include "base/error.h"
 
 namespace gradmill::ml {
+namespace {
+
+/// Writes the inputs of one field, whose values are the first of `from`, to zeroed rows.
+void expand_tree_field(const InputLayout& layout,
+                       const InputField& field,
+                       const CompactRows& from,
+                       const float* table,
+                       std::span<const std::uint32_t> rows,
+                       float* to,
+                       std::size_t stride) {
+  const auto for_each_row = [&](const auto& write) {
+    for (std::size_t n = 0; n < rows.size(); ++n) {
+      write(from.values + rows[n] * from.width, to + n * stride);
+    }
+  };
+  if (field.encoding == InputEncoding::kNumber || field.encoding == InputEncoding::kDense) {
+    for (std::size_t k = 0; k < field.width; ++k) {
+      for_each_row([k](const float* values, float* inputs) { inputs[k] = values[k]; });
+    }
+  } else if (field.encoding == InputEncoding::kOneHot) {
+    for_each_row([&](const float* value, float* inputs) {
+      if (const std::uint32_t id = field.id_of(*value); id != 0) {
+        inputs[id - 1] = 1;
+      }
+    });
+  } else if (field.has_statistics()) {
+    for_each_row([&](const float* value, float* inputs) {
+      std::copy_n(
+          table + std::size_t{field.id_of(*value)} * layout.statistics, layout.statistics, inputs);
+    });
+  }
+}
+
+}  // namespace
 
 void check_tree_layout(const InputLayout& layout, std::uint32_t row_width) {
   const auto is_for_networks = [](const InputField& field) {
@@ -15,31 +49,31 @@ void check_tree_layout(const InputLayout& layout, std::uint32_t row_width) {
                 "the input layout does not suit trees on these rows");
 }
 
-void write_tree_inputs(const InputLayout& layout,
-                       const float* row,
-                       RowStatistics statistics,
-                       float* inputs) {
-  const std::size_t width = layout.statistics;
-  for (const InputField& field : layout.fields) {
-    if (field.encoding == InputEncoding::kNumber) {
-      *inputs++ = *row;
-    } else if (field.encoding == InputEncoding::kDense) {
-      inputs = std::copy_n(row, field.width, inputs);
-    } else if (field.encoding == InputEncoding::kOneHot) {
-      std::fill_n(inputs, field.vocabulary, 0.0F);
-      if (const std::uint32_t id = field.id_of(*row); id != 0) {
-        inputs[id - 1] = 1;
-      }
-      inputs += field.vocabulary;
-    } else if (field.has_statistics() && statistics.cross_fitted != nullptr) {
-      inputs = std::copy_n(statistics.cross_fitted, width, inputs);
-      statistics.cross_fitted += width;
-    } else if (field.has_statistics()) {
-      inputs = std::copy_n(statistics.tables + field.id_of(*row) * width, width, inputs);
-      statistics.tables += (std::size_t{field.vocabulary} + 1) * width;
+std::vector<float> tree_inputs(const InputLayout& layout,
+                               const CompactRows& from,
+                               std::span<const std::uint32_t> rows,
+                               std::span<const float> tables) {
+  require_input(tables.size() == layout.statistics_size(),
+                "the trees lack their target statistics");
+  const std::size_t width = layout.dense_inputs();
+  std::vector<float> inputs(rows.size() * width);
+  constexpr std::size_t kCachedRows = 256;
+  for (std::size_t first = 0; first < rows.size(); first += kCachedRows) {
+    const auto block = rows.subspan(first, std::min(kCachedRows, rows.size() - first));
+    const float* values = from.values;
+    const float* table = tables.data();
+    float* to = &inputs[first * width];
+    for (const InputField& field : layout.fields) {
+      expand_tree_field(layout, field, {values, from.width}, table, block, to, width);
+      values += field.width;
+      to += layout.inputs_of(field);
+      table += field.has_statistics() ? (std::size_t{field.vocabulary} + 1) * layout.statistics : 0;
     }
-    row += field.width;
+    for (std::size_t n = 0; n < block.size() && layout.cross_inputs > 0; ++n) {
+      std::copy_n(from.from(block[n]).cross_inputs, layout.cross_inputs, to + n * width);
+    }
   }
+  return inputs;
 }
 
 }  // namespace gradmill::ml

@@ -9,6 +9,8 @@
 #include "ml/learners/trees/boosting.h"
 #include "ml/learners/trees/tree_inputs.h"
 #include "ml/learners/trees/tree_member.h"
+#include "ml/learners/trees/tree_messages.h"
+#include "ml/learners/trees/tree_rounds.h"
 #include "ml/numerics/random_draws.h"
 #include "ml/samples.h"
 
@@ -61,6 +63,7 @@ void visit_fields(MaybeConst<TreeConfig> auto& config, const auto& field) {
   field("folds", config.folds);
   field("seed", config.seed);
   field("inputs", config.inputs);
+  field("coarse_inputs", config.coarse_inputs);
   field("link", config.output.link);
   field("lowest", config.output.lowest);
   field("highest", config.output.highest);
@@ -102,8 +105,10 @@ nlohmann::ordered_json TreeLearner::summary() const {
 FitCost TreeLearner::cost(std::uint64_t rows) const {
   constexpr std::uint64_t kOtherBytesMax = 256 + kCurvePointsMax * sizeof(EpochMetrics);
   const std::uint64_t trees = trees_per_round(problem());
-  const std::uint64_t nodes =
-      config_.nodes_max + (trees * rounds_per_step(problem()) << (config_.depth + 1));
+  // A fit in rounds has two batches under way when it reaches the limit.
+  const std::uint64_t last_trees =
+      std::max<std::uint64_t>(trees * rounds_per_step(problem()), 2 * trees_per_batch(problem()));
+  const std::uint64_t nodes = config_.nodes_max + (last_trees << (config_.depth + 1));
   const std::uint64_t parameters = 2 * nodes + trees + config_.inputs.statistics_size();
   // The time of a typical fit, which stops early, as the operations of a network in that time.
   constexpr double kWorkPerValue = 150;
@@ -134,6 +139,10 @@ FitResult TreeLearner::fit(const LearnerData& data,
   const auto& samples = *static_cast<const Samples*>(data.rows.get());
   return boost_trees(
       config_, std::get<SampleRows<float>>(samples.layout), request, checkpoint, control);
+}
+
+std::shared_ptr<const FitInRounds> TreeLearner::in_rounds() const {
+  return trees_in_rounds(config_);
 }
 
 LearnerPtr TreeLearner::with_moments(const Standardization& moments) const {

@@ -20,6 +20,7 @@ class TreeLearner final : public Learner {
   [[nodiscard]] HyperparameterValues hyperparameters() const override;
   [[nodiscard]] nlohmann::ordered_json summary() const override;
   [[nodiscard]] FitCost cost(std::uint64_t rows) const override;
+  [[nodiscard]] std::uint32_t cross_inputs() const override { return config_.inputs.cross_inputs; }
   /// The rows of the result are Samples, which networks can share.
   [[nodiscard]] LearnerData prepare(const BorrowedShard& shard) const override;
   [[nodiscard]] std::string data_key() const override;
@@ -27,6 +28,7 @@ class TreeLearner final : public Learner {
                               const FitRequest& request,
                               std::string_view checkpoint,
                               const FitControl& control) const override;
+  [[nodiscard]] std::shared_ptr<const FitInRounds> in_rounds() const override;
   [[nodiscard]] LearnerPtr with_moments(const Standardization& moments) const override;
   [[nodiscard]] bool accepts(std::string_view parameters) const override;
   [[nodiscard]] MemberPtr member(std::string_view parameters,

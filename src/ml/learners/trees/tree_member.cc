@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <numeric>
 
 #include <fmt/core.h>
 
@@ -61,7 +62,7 @@ class PreparedTrees final : public PreparedMember {
 
  private:
   struct Workspace {
-    std::vector<float> inputs;
+    std::vector<std::uint32_t> indices;
     std::vector<double> margins;
   };
 
@@ -70,14 +71,13 @@ class PreparedTrees final : public PreparedMember {
                     std::size_t rows,
                     double* outputs) const {
     const Problem& problem = batch.problem();
-    auto& [inputs, margins] = batch.workspace<Workspace>();
-    inputs.resize(rows * width_);
+    auto& [indices, margins] = batch.workspace<Workspace>();
+    indices.resize(rows);
+    std::iota(indices.begin(), indices.end(), static_cast<std::uint32_t>(first));
+    const std::vector<float> inputs =
+        tree_inputs(spec_.inputs, batch.compact(), indices, statistics_);
     margins.clear();
     for (std::size_t row = 0; row < rows; ++row) {
-      write_tree_inputs(spec_.inputs,
-                        batch.floats() + (first + row) * problem.row_width,
-                        {statistics_.data()},
-                        &inputs[row * width_]);
       margins.insert(margins.end(), bias_.begin(), bias_.end());
     }
     forest_.add_to(inputs.data(), rows, width_, margins.data());

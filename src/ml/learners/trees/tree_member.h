@@ -14,7 +14,7 @@ namespace gradmill::ml {
 /// What a fit learns. A margin is its bias plus the sum of its trees.
 struct TreeParameters {
   std::vector<float> bias{};        ///< [trees_per_round()].
-  std::vector<float> statistics{};  ///< See TargetStatistics::tables.
+  std::vector<float> statistics{};  ///< See InputLayout::statistics_size().
   Forest forest{};
 
   [[nodiscard]] std::string encode() const;
@@ -54,6 +54,7 @@ class TreeMember final : public Member {
   [[nodiscard]] MemberDescription description() const override;
   [[nodiscard]] std::vector<Tensor> tensors() const override;
   [[nodiscard]] MemberSettings settings() const override;
+  [[nodiscard]] std::uint32_t cross_inputs() const override { return spec_.inputs.cross_inputs; }
   [[nodiscard]] std::unique_ptr<const PreparedMember> prepare(
       const Problem& problem) const override;
 

@@ -1,0 +1,204 @@
+// Chooses the columns and the crosses of columns that get target statistics.
+#include <algorithm>
+#include <cmath>
+#include <numeric>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "base/plain_text.h"
+#include "ml/crosses/cross_search.h"
+#include "ml/numerics/split_mix.h"
+#include "pipeline/plan/candidates.h"
+#include "pipeline/plan/cross_keys.h"
+#include "pipeline/plan/planning.h"
+#include "pipeline/plan/sample_weights.h"
+
+namespace gradmill::pipeline {
+namespace {
+
+/// With fewer rows, no cross is significant often enough to be worth the search.
+constexpr std::size_t kRowsToCrossMin = 2000;
+constexpr std::size_t kCrossesMax = 8;
+/// Bounds the tables of a model's crosses. Those of single columns are bounded by the encoder.
+constexpr std::uint64_t kCrossBytesMax = std::uint64_t{32} << 20U;
+
+double median_of(std::vector<double> values) {
+  const auto middle = values.begin() + std::ssize(values) / 2;
+  std::ranges::nth_element(values, middle);
+  return *middle;
+}
+
+/// Keeps the bulk of a target linear. A skewed target is taken by its logarithm.
+ml::LabelColumn target_column(std::vector<double> targets, bool is_skewed) {
+  const double center = is_skewed ? 0 : median_of(targets);
+  for (double& target : targets) {
+    target = std::abs(target - center);
+  }
+  std::erase(targets, 0.0);
+  const double spread = targets.empty() ? 1 : median_of(std::move(targets));
+  return {center, is_skewed ? spread : 8 * spread};
+}
+
+/// Sets the label columns of `plan`, and returns those of the sample, standardised.
+std::vector<float> plan_labels(const ml::Shard& truth,
+                               const DataShape& shape,
+                               std::span<const double> weights,
+                               ml::CrossPlan& plan) {
+  const std::size_t columns = truth.target_count == 0 && shape.outputs == 2 ? 1 : shape.outputs;
+  const double total_weight = std::accumulate(weights.begin(), weights.end(), 0.0);
+  std::vector<float> labels(truth.rows * columns);
+  std::vector<double> values(truth.rows);
+  for (std::size_t k = 0; k < columns; ++k) {
+    for (std::size_t row = 0; row < values.size(); ++row) {
+      values[row] = truth.target_count > 0 ? truth.targets[row * columns + k]
+                                           : truth.labels[row] == (columns == 1 ? 1 : k);
+    }
+    ml::LabelColumn& column = plan.labels.emplace_back();
+    if (truth.target_count > 0) {
+      column = target_column(values, shape.targets.is_skewed);
+      for (double& value : values) {
+        value = static_cast<double>(column.integer_of(value));
+      }
+    }
+    column.mean =
+        std::inner_product(values.begin(), values.end(), weights.begin(), 0.0) / total_weight;
+    const double mean = std::accumulate(values.begin(), values.end(), 0.0) / truth.rows;
+    const double variance =
+        std::inner_product(values.begin(), values.end(), values.begin(), 0.0) / truth.rows -
+        mean * mean;
+    for (std::size_t row = 0; row < values.size() && variance > 1e-12; ++row) {
+      labels[row * columns + k] = static_cast<float>((values[row] - mean) / std::sqrt(variance));
+    }
+  }
+  return labels;
+}
+
+/// Returns the weights of `rows` as the shards will have them, and sets the plan's unit.
+std::vector<double> plan_weights(const Planning& planning,
+                                 const model::Rows& rows,
+                                 ml::CrossPlan& plan) {
+  std::vector<double> weights(rows.size(), 1);
+  if (!planning.schema.weight) {
+    return weights;
+  }
+  const table::Cells& cells = planning.sample().columns[*planning.schema.weight].cells;
+  double largest = 0;
+  for (const table::Cell cell : cells) {
+    largest = std::max(largest, cell.is_number() ? cell.number() : 0);
+  }
+  std::ranges::transform(rows, weights.begin(), [&](std::uint32_t row) {
+    return stored_weight(cells[row].number() / largest);
+  });
+  // The rows then count as many as Kish's effective sample size.
+  plan.weight_unit = std::inner_product(weights.begin(), weights.end(), weights.begin(), 0.0) /
+                     std::accumulate(weights.begin(), weights.end(), 0.0);
+  return weights;
+}
+
+/// Divides the rows so that an effect must carry over from one half to the other, as it must to new
+/// rows: to other groups, or to later periods.
+std::vector<std::uint8_t> search_halves(const RowGroups& groups,
+                                        const SampleKeys& keys,
+                                        std::size_t rows) {
+  std::vector<std::uint8_t> halves(rows);
+  for (std::size_t n = 0; n < rows; ++n) {
+    halves[n] = keys.periods
+                    ? 2 * keys.period_of_row[n] >= keys.periods->levels
+                    : ml::SplitMix64(groups.of_row.empty() ? n : groups.of_row[n]).next() % 2 == 1;
+  }
+  return halves;
+}
+
+ml::SearchOptions search_options(const Planning& planning, const DataShape& shape) {
+  // In a small table, each further input costs accuracy, and learners find smooth effects
+  // themselves. The fast preset cannot compare a network without crosses, so it needs more
+  // evidence.
+  return {.crosses_max = shape.rows < kRowsToCrossMin ? 0 : kCrossesMax,
+          .gain_min = is_large(shape)                            ? 1e-3
+                      : planning.options.effort == Effort::kFast ? 2e-2
+                                                                 : 3e-3,
+          .starts_nominal = !is_large(shape),
+          .stop = planning.options.stop};
+}
+
+}  // namespace
+
+CrossChoice plan_crosses(Planning& planning,
+                         const model::Rows& rows,
+                         const RowGroups& groups,
+                         DataShape& shape) {
+  CrossChoice choice;
+  const table::Schema& schema = planning.schema;
+  const ml::SearchOptions options = search_options(planning, shape);
+  const bool has_ids = count_fields(shape.inputs, ml::InputEncoding::kEmbedding) +
+                           count_fields(shape.inputs, ml::InputEncoding::kCode) >
+                       0;
+  if (shape.inputs.empty() || shape.outputs > ml::kCrossLabelsMax ||
+      (options.crosses_max == 0 && !has_ids)) {
+    return choice;
+  }
+  const SampleKeys keys = sample_keys(planning.signature.encoder,
+                                      planning.sample(),
+                                      rows,
+                                      schema.time ? schema.columns[*schema.time].name : "",
+                                      options.crosses_max > 0);
+  if (keys.searched.empty() || (schema.time && !keys.periods)) {
+    return choice;
+  }
+  ml::CrossPlan& plan = choice.plan;
+  plan.row_width = shape.features;
+  plan.periods = keys.periods;
+  const std::vector<float> labels =
+      plan_labels(planning.signature.ground_truth(planning.sample(), rows),
+                  shape,
+                  plan_weights(planning, rows, plan),
+                  plan);
+  // The sample says too little about cells that are rare in it to extrapolate much further.
+  const double growth =
+      std::clamp(static_cast<double>(shape.rows) / static_cast<double>(rows.size()), 1.0, 3.0);
+  const ml::SearchResult found = ml::search_crosses(
+      keys.searched, {labels, search_halves(groups, keys, rows.size()), growth}, options);
+
+  const auto add = [&](std::span<const std::size_t> indices, double prior_rows) {
+    ml::Cross& cross = plan.crosses.emplace_back(ml::Cross{{}, std::clamp(prior_rows, 1.0, 20.0)});
+    std::vector<std::string_view> names;
+    for (const std::size_t index : indices) {
+      cross.keys.push_back(keys.described[index].key);
+      names.push_back(keys.described[index].name);
+    }
+    choice.names.push_back(names.size() > 1 ? fmt::format("{}", fmt::join(names, " × ")) : "");
+  };
+  const std::size_t width = plan.inputs_per_cross();
+  const auto inputs = [&] { return static_cast<std::uint32_t>(plan.crosses.size() * width); };
+  const auto add_singles = [&](KeyRole role) {
+    constexpr std::size_t kInputsMax = 8192;
+    for (std::size_t n = 0; n < keys.described.size() && inputs() < kInputsMax; ++n) {
+      if (keys.described[n].role == role &&
+          (role == KeyRole::kCategory || found.is_informative[n])) {
+        add({&n, 1}, found.prior_rows[n]);
+      }
+    }
+  };
+  add_singles(KeyRole::kCategory);
+  shape.category_inputs = inputs();
+  add_singles(KeyRole::kCode);
+  shape.single_inputs = inputs();
+  for (const ml::FoundCross& cross : found.crosses) {
+    add(cross.keys, cross.prior_rows);
+  }
+  if (const std::size_t count = found.crosses.size(); count > 0) {
+    planning.note({.code = "crosses",
+                   .message = fmt::format("{} of columns {} the label{} {}",
+                                          count == 1 ? "a cross" : fmt::format("{} crosses", count),
+                                          count == 1 ? "predicts" : "predict",
+                                          count == 1 ? ":" : ", such as",
+                                          plain_line(choice.names[choice.names.size() - count]))});
+  }
+  shape.cross_inputs = inputs();
+  plan.cells_max = kCrossBytesMax / (sizeof(std::int64_t) + width * sizeof(float)) /
+                   std::max<std::size_t>(4, found.crosses.size());
+  return choice;
+}
+
+}  // namespace gradmill::pipeline
