@@ -185,10 +185,13 @@ void warn_about_invalid_values(const ValueStats& stats,
   }
 }
 
+/// IDs that repeat, such as those of users, are modelled as codes and deserve no warning.
 void warn_about_numeric_id(const Column& column, const ValueStats& stats, Schema& schema) {
   constexpr std::uint64_t kFewKeys = 20;
+  const bool are_distinct = 10 * stats.numbers > 9 * (schema.rows - stats.missing);
   if (may_be_row_numbers(stats, schema.rows) ||
-      (is_identifier_name(column.name) && stats.numbers > kFewKeys && stats.has_only_integers)) {
+      (is_identifier_name(column.name) && stats.numbers > kFewKeys && stats.has_only_integers &&
+       are_distinct)) {
     schema.warnings.push_back(identifier_feature_warning(column.name));
   }
 }
@@ -294,7 +297,7 @@ Diagnostic identifier_feature_warning(const std::string& column) {
   return {.code = "identifier_feature",
           .column = column,
           .message = "column " + formats::in_quotes(column) +
-                     " looks like an identifier but is used as a numeric feature",
+                     " looks like an identifier of rows, but is used as a feature",
           .remedy = {"ignore", join_list({column}), "use {} to exclude it"}};
 }
 
