@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <cmath>
+#include <functional>
 #include <map>
+#include <ranges>
 #include <utility>
 
 #include <fmt/format.h>
@@ -36,6 +38,10 @@ Blob hashed_copy(const Blob& result) {
   std::string bytes(verified_bytes(result));
   return result.ref.digest == Digest{} ? make_blob(std::move(bytes))
                                        : Blob{result.ref, share_bytes(std::move(bytes))};
+}
+
+Blob diverged_result(const ml::FitSpec& spec) {
+  return unhashed_blob(ml::encode_fit_record({spec}));
 }
 
 void add_to_totals(std::vector<CandidateTotals>& all,
@@ -137,6 +143,7 @@ class EnsembleKind final : public Kind, private FitObserver {
   /// Appends a stage's fits, and starts those that have no result.
   void start_fits(const ml::Stage& stage, Effects& effects) {
     summary_.rounds = stage.fit_count;
+    likely_fits_.clear();
     const ml::Portfolio& portfolio = definition_.specification->ensemble()->portfolio;
     std::vector<EnsembleProgress::Fit> unfinished;
     for (const ml::FitSpec& spec : stage.fits) {
@@ -155,12 +162,62 @@ class EnsembleKind final : public Kind, private FitObserver {
     }
     // If no fit runs, the next stage is planned at once. After a restart, its fits may already have
     // results or checkpoints, which a speculative task would ignore.
-    const std::size_t likely = running_.empty() ? 0
-                                                : std::min<std::size_t>(stage.likely_fits.size(),
-                                                                        stage.fit_count - planned);
-    fits_->speculate(std::span(stage.likely_fits).first(likely), planned, effects);
+    if (!running_.empty() || planned == stage.fit_count) {
+      likely_fits_ = stage.likely_fits;
+      speculate(likely_fits_, effects);
+    }
     is_planning_ = false;
     advance(effects);
+  }
+
+  void speculate(std::span<const ml::FitSpec> likely, Effects& effects) {
+    const auto planned = static_cast<std::uint32_t>(specs_.size());
+    fits_->speculate(likely.first(std::min<std::size_t>(likely.size(), summary_.rounds - planned)),
+                     planned,
+                     effects);
+  }
+
+  /// Returns the results of all planned fits. A running fit appears as one that has diverged.
+  [[nodiscard]] std::vector<Blob> planned_results() const {
+    std::vector<Blob> results = accepted_;
+    for (std::uint32_t fit = summary_.round; fit < specs_.size(); ++fit) {
+      results.push_back(running_.contains(fit) ? diverged_result(specs_[fit])
+                                               : finished_.at(fit).data);
+    }
+    return results;
+  }
+
+  /// Once the first learner's fits have finished, they show which of its fits the next stages will
+  /// probably need. These then need not wait for a slower learner.
+  void forecast(Effects& effects) {
+    const ml::Portfolio& portfolio = definition_.specification->ensemble()->portfolio;
+    const auto has_other_learner = [&](const ml::FitSpec& spec) {
+      return portfolio.candidate(spec.candidate)->name() != portfolio.candidates.front()->name();
+    };
+    if (likely_fits_.empty() || running_.empty() || first_diverged_ ||
+        is_costly_to_validate(definition_) ||
+        !std::ranges::all_of(std::views::keys(running_),
+                             [&](std::uint32_t fit) { return has_other_learner(specs_[fit]); })) {
+      return;
+    }
+    std::vector<ml::FitSpec> others = std::exchange(likely_fits_, {});
+    std::erase_if(others, std::not_fn(has_other_learner));
+    const auto run = [this, others, results = planned_results(), job = definition_.specification](
+                         const BlobLoader& /*load*/,
+                         const std::stop_token& /*stop*/) -> Continuation {
+      std::ranges::for_each(results, verified_bytes);
+      const ml::Stage stage =
+          ml::next_stage(job->ensemble()->portfolio, evaluation::fit_records(results));
+      std::vector<ml::FitSpec> likely = others;
+      likely.insert(likely.end(), stage.fits.begin(), stage.fits.end());
+      likely.insert(likely.end(), stage.likely_fits.begin(), stage.likely_fits.end());
+      return [this, likely, planned = results.size()](TimePoint /*now*/, Effects& later) {
+        if (planned == specs_.size() && !running_.empty() && !first_diverged_) {
+          speculate(likely, later);
+        }
+      };
+    };
+    effects.computations.push_back({run});
   }
 
   void advance(Effects& effects) {
@@ -187,10 +244,7 @@ class EnsembleKind final : public Kind, private FitObserver {
 
   /// Does not wait for the stage's validations, which would leave the slots idle.
   void plan_next_stage(Effects& effects) {
-    std::vector<Blob> results = accepted_;
-    for (std::uint32_t fit = summary_.round; fit < specs_.size(); ++fit) {
-      results.push_back(finished_.at(fit).data);
-    }
+    const std::vector<Blob> results = planned_results();
     const auto plan =
         [this, results, job = definition_.specification, on_nodes = validates_on_nodes_](
             const BlobLoader& /*load*/, const std::stop_token& /*stop*/) -> Continuation {
@@ -315,12 +369,13 @@ class EnsembleKind final : public Kind, private FitObserver {
     running_.erase(fit);
     commit_entry(fit, result.to_entry(), effects);
     finished_[fit] = std::move(result);
+    forecast(effects);
     advance(effects);
   }
 
   void diverged(std::uint32_t fit, Effects& effects) override {
     if (specs_[fit].candidate > 0) {
-      finished(fit, {unhashed_blob(ml::encode_fit_record({specs_[fit]})), TaskReport()}, effects);
+      finished(fit, {diverged_result(specs_[fit]), TaskReport()}, effects);
       return;
     }
     // The earlier fits still finish, so that the members that are kept do not depend on timing.
@@ -341,7 +396,8 @@ class EnsembleKind final : public Kind, private FitObserver {
   std::uint64_t commits_ = 0;
   std::uint64_t acknowledged_ = 0;
   std::optional<std::uint32_t> first_diverged_;
-  std::optional<Blob> evaluation_;  // The output of the latest validation task.
+  std::vector<ml::FitSpec> likely_fits_;  // Of the current stage, until its forecast.
+  std::optional<Blob> evaluation_;        // The output of the latest validation task.
 
   // These containers, the entries and the outputs are indexed by fit.
   std::vector<ml::FitSpec> specs_;                        // Up to the end of the current stage.

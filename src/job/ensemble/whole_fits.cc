@@ -1,5 +1,6 @@
 // The part of running_fits.h that runs each fit as one task.
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <utility>
 
@@ -39,15 +40,23 @@ class WholeFits final : public RunningFits {
   void speculate(std::span<const ml::FitSpec> likely,
                  std::uint32_t first,
                  Effects& effects) override {
-    // Even those that remain likely must free their slots for the new stage.
-    cancel_if([](const FitTask& task) { return !task.fit && !task.result; }, effects);
+    // A likely task that has started keeps its slot. The waiting ones are queued in the new order.
+    cancel_if(
+        [&](const FitTask& task) {
+          return !task.fit && !task.result &&
+                 !(task.progress && std::ranges::find(likely, task.spec) != likely.end());
+        },
+        effects);
     ++speculative_round_;
-    const ml::Portfolio& portfolio = definition_.specification->ensemble()->portfolio;
-    for (const ml::FitSpec& spec : likely) {
+    const auto work = [&](const ml::FitSpec& spec) {
+      const ml::Portfolio& portfolio = definition_.specification->ensemble()->portfolio;
+      return portfolio.candidate(spec.candidate)->cost(definition_.shard_rows.front()).work;
+    };
+    std::vector<ml::FitSpec> longest_first(likely.begin(), likely.end());
+    std::ranges::stable_sort(longest_first, std::greater(), work);
+    for (const ml::FitSpec& spec : longest_first) {
       const TaskKey key = {speculative_round_, first++};
-      const double work =
-          portfolio.candidate(spec.candidate)->cost(definition_.shard_rows.front()).work;
-      if (work >= kSpeculativeWorkMin && find(spec) == tasks_.end()) {
+      if (work(spec) >= kSpeculativeWorkMin && find(spec) == tasks_.end()) {
         effects.tasks.push_back(fit_task(definition_, key, spec));
         tasks_[key] = {spec};
       }
