@@ -15,6 +15,7 @@ namespace gradmill::bench {
 
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(ClusterModel,
                                    nodes,
+                                   slots,
                                    coordinator_cores,
                                    round_trip_seconds,
                                    link_seconds_per_byte,

@@ -1,6 +1,7 @@
 #include "measured_job.h"
 
 #include <ctime>
+#include <filesystem>
 #include <fstream>
 
 #include <nlohmann/json.hpp>
@@ -32,7 +33,8 @@ MeasuredJob::MeasuredJob(const std::string& path,
                          const std::map<std::string, std::string>& options,
                          std::size_t replays)
     : replays_(replays) {
-  pipeline::StoredFile file = {{"train.csv", 1}, {}};
+  const std::string name = std::filesystem::path(path).filename().string();
+  pipeline::StoredFile file = {{name, 1}, {}};
   std::ifstream stream(path, std::ios::binary);
   require_input(stream.is_open(), "cannot open " + path);
   while (stream.peek() != EOF) {
@@ -45,7 +47,7 @@ MeasuredJob::MeasuredJob(const std::string& path,
   const pipeline::TrainingOptions parsed = pipeline::parse_training_options(options);
   require_input(parsed.uses_default_recipe(), "only the default recipe can be replayed");
   const pipeline::TrainingJob training =
-      pipeline::create_training_job(pipeline::DataPaths{{"store:train.csv"}},
+      pipeline::create_training_job(pipeline::DataPaths{{"store:" + name}},
                                     parsed,
                                     {.stored_file = [&](const FileRef&) { return file; },
                                      .stored_blob = std::bind_front(&MeasuredJob::load, this)});
@@ -57,6 +59,7 @@ MeasuredJob::MeasuredJob(const std::string& path,
 
 MeasuredTask MeasuredJob::measure(TaskKey key, TaskInput input) {
   MeasuredTask task = {input.learner != nullptr ? input.learner->settings().dump() : input.stage};
+  task.identity += std::to_string(input.shard_index);
   for (const BlobRef& blob : blobs_of(input)) {
     task.identity += blob.digest.hex();
   }
@@ -70,10 +73,16 @@ MeasuredTask MeasuredJob::measure(TaskKey key, TaskInput input) {
   }
   std::shared_ptr<const job::PreparedShard> shard;
   if (input.has_shard()) {
-    task.decoding_seconds =
-        cpu_seconds([&] { shard = job::prepare_shard(load(input.shard), input); });
-    task.decoded_shard = {sha256(input.shard.digest.hex() + input.learner->data_key()),
-                          shard->bytes};
+    // Like one machine, this job keeps what its shards remember between rounds.
+    const Digest prepared = sha256(input.shard.digest.hex() + job::prepared_shard_key(input));
+    auto& [rows, seconds] = shards_[prepared];
+    if (rows == nullptr) {
+      seconds = cpu_seconds([&] { shard = job::prepare_shard(load(input.shard), input); });
+      rows = shard;
+    }
+    shard = rows;
+    task.decoding_seconds = seconds;
+    task.decoded_shard = {prepared, shard->bytes};
   }
   task.seconds = cpu_seconds([&] {
     task.run = runner_.run(key, input, {[&] { return shard; }, {}}, {});

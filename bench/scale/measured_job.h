@@ -50,6 +50,7 @@ class MeasuredJob {
   job::Definition definition_;
   job::TaskRunner runner_{1};
   std::map<BlobRef, Blob> blobs_;
+  std::map<Digest, std::pair<std::shared_ptr<const job::PreparedShard>, double>> shards_;
   std::map<std::string, MeasuredTask> tasks_;
   std::map<std::string, std::set<const void*>> released_by_;
 };

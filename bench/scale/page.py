@@ -2,7 +2,7 @@
 from __future__ import annotations
 
 from statistics import geometric_mean
-from typing import Any, Iterator, Mapping
+from typing import Any, Iterator, Mapping, Optional, Sequence
 
 from bench.common.tables import markdown
 from bench.report.pages import number
@@ -10,6 +10,7 @@ from bench.report.pages import number
 Record = Mapping[str, Any]
 HEADINGS = ("Measurement", "Result", "Baseline", "Ratio")
 REPLAY_TOLERANCE = 0.15
+SYSTEMS = ("gradmill", "LightGBM", "H2O-3")
 
 
 def _row(name: str, result: float, baseline: float) -> list[str]:
@@ -20,25 +21,40 @@ def _cpu(run: Record) -> float:
     return sum(run["cpu_seconds"].values())
 
 
+def loss_summary(part: Record) -> str:
+    """Returns the table that the README shows too."""
+    def relative(run: Record, system: str, key: str) -> Optional[float]:
+        return run[system][key] and run[system][key] / run["LightGBM"][key]
+
+    def cells(ratios: Sequence[Optional[float]]) -> list[str]:
+        return ["no model" if ratio is None else f"{ratio:.{digits}f}" for ratio, digits in zip(ratios, (3, 3, 1))]
+
+    columns = (("gradmill", "loss"), ("H2O-3", "loss"), ("gradmill", "cpu_seconds"))
+    ratios = {name: [relative(run, *column) for column in columns] for name, run in part["tables"].items()}
+    means = [geometric_mean(filter(None, column)) if any(column) else None for column in zip(*ratios.values())]
+    return markdown(("Relative to LightGBM", "Rows", "gradmill's test loss", "H2O-3's test loss", "gradmill's CPU time"),
+                    [*([name, f"{part['tables'][name]['rows']:,}", *cells(row)] for name, row in ratios.items()),
+                     ["Geometric mean", "", *cells(means)]])
+
+
 def _loss(part: Record) -> Iterator[str]:
-    yield "## Loss against rows"
-    yield ("Both systems read, train and predict on one thread. gradmill is given only the label. LightGBM has 63 "
-           "leaves, early stopping, and target encoding of the ID columns. Clicks, sales and terrain are synthetic.")
-    yield "![Test loss against training rows](scale_loss.svg)"
-    yield markdown(("Table", "Rows", "Metric", "gradmill", "LightGBM", "Ratio", "gradmill, CPU s", "LightGBM, CPU s"), (
-        [name, f"{run['rows']:,}", *_row(run["metric"], run["gradmill"]["loss"], run["LightGBM"]["loss"]),
-         *(number(run[system]["cpu_seconds"]) for system in ("gradmill", "LightGBM"))]
-        for name, runs in (part["synthetic"] | part["real"]).items() for run in runs))
-    ratio = geometric_mean(runs[-1]["gradmill"]["cpu_seconds"] / runs[-1]["LightGBM"]["cpu_seconds"]
-                           for runs in part["synthetic"].values())
-    yield f"On the largest synthetic tables, gradmill takes {ratio:.2f} times LightGBM's CPU time (geometric mean)."
+    yield "## Real tables"
+    yield ("Every system runs on one thread. gradmill is given only the label, and the time column if the test rows are the "
+           "latest. The peers are also told which columns are categories, and get calendar features. LightGBM has 127 leaves "
+           "and stops early. The time limit of H2O-3's AutoML is the CPU time that gradmill took, and excludes reading and "
+           "predicting. Its mean omits the tables on which it had no model in time.")
+    yield loss_summary(part)
+    yield markdown(("Table", "Metric", "gradmill", "LightGBM", "H2O-3", "gradmill, CPU s", "LightGBM, CPU s", "H2O-3, s"), (
+        [name, run["metric"], *(number(run[system]["loss"]) if run[system]["loss"] else "" for system in SYSTEMS),
+         *(number(run[system]["cpu_seconds"]) for system in SYSTEMS[:2]), number(run["H2O-3"]["seconds"])]
+        for name, run in part["tables"].items()))
 
 
 def _strategies(part: Record) -> Iterator[str]:
     yield "## Rounds against ensembles"
     yield markdown(("Table", "Loss, rounds", "Loss, ensemble", "Ratio", "CPU s, rounds", "CPU s, ensemble"), (
-        [*_row(name, runs["rounds"]["loss"], runs["auto"]["loss"]),
-         *(number(runs[strategy]["cpu_seconds"]) for strategy in ("rounds", "auto"))]
+        [*_row(name, runs["rounds"]["loss"], runs["ensemble"]["loss"]),
+         *(number(runs[strategy]["cpu_seconds"]) for strategy in ("rounds", "ensemble"))]
         for name, runs in part["tables"].items()))
 
 
@@ -84,6 +100,15 @@ def _simulation(part: Record) -> Iterator[str]:
         yield f"The tasks really ran, and their model has a test loss of {number(runs['loss'])}."
 
 
+def _slots(part: Record) -> Iterator[str]:
+    yield "## One machine with many slots, simulated"
+    yield "The ratios are the time with one slot over that with more. With unlimited slots, that is work over critical path."
+    counts = [run["slots"] for run in next(iter(part["tables"].values()))]
+    yield markdown(("Table", "One slot, s", *(f"{count} slots" for count in counts[1:-1]), "Unlimited", "Before fitting, s"), (
+        [name, number(runs[0]["seconds"]), *(f"{runs[0]['seconds'] / run['seconds']:.1f}" for run in runs[1:]),
+         number(runs[-1]["preparation_seconds"])] for name, runs in part["tables"].items()))
+
+
 def _letters(part: Record) -> Iterator[str]:
     yield "## The letters on two nodes"
     yield markdown(HEADINGS, [_row("Seconds on one node over two, median of 3 runs", *part["seconds"])])
@@ -109,7 +134,7 @@ def _torch(part: Record) -> Iterator[str]:
 
 
 SECTIONS = {"loss": _loss, "strategies": _strategies, "cluster": _cluster, "simulation": _simulation,
-            "letters": _letters, "encoding": _encoding, "memory": _memory, "torch": _torch}
+            "slots": _slots, "letters": _letters, "encoding": _encoding, "memory": _memory, "torch": _torch}
 
 
 def render(record: Record) -> str:

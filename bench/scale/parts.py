@@ -23,8 +23,9 @@ from bench.training import time_to_error
 
 Record = dict[str, Any]
 LARGE_ROWS = 1_200_000
-LOSS_ROWS = (50_000, 200_000, LARGE_ROWS)
 NODES = (1, 2, 4, 8, 16)
+SLOTS = (1, 4, 16, 64, 1024)  # No plan can use the last, whose time is therefore the critical path.
+STRATEGIES = ("ensemble", "rounds")
 
 
 class Settings(NamedTuple):
@@ -110,8 +111,8 @@ def _test(settings: Settings, table: Table) -> Record:
 
 @functools.cache
 def _score(settings: Settings, table: Table, strategy: str) -> Record:
-    """Trains and predicts in process, like peers.train(). Parts share the results."""
-    training = _train(settings, table, 0, "--strategy", strategy, "--threads", 1)
+    """Trains and predicts in process, like peers.lightgbm(). Parts share the results."""
+    training = _train(settings, table, 0, "--strategy", strategy, "--threads", 1, *["--time", table.time] * bool(table.time))
     score = _test(settings, table)
     score["cpu_seconds"] += training["cpu_seconds"]["client"]
     log(f"loss {score['loss']:.5g} after {score['cpu_seconds']:.0f} CPU s")
@@ -124,27 +125,29 @@ def _require_one_model(runs: Iterable[Record]) -> None:
 
 
 def loss(settings: Settings) -> Record:
-    """test loss and CPU time against LightGBM, on 50,000 to 1.2 million rows"""
+    """test loss and CPU time on the real tables, against LightGBM and H2O-3's AutoML"""
     def compare(table: Table) -> Record:
-        return {"rows": len(tables.read(table, table.train)[1]),
-                "metric": "RMSE" if table.is_regression else "log loss",
-                "gradmill": _score(settings, table, "auto"), "LightGBM": peers.train(table)}
+        ours = _score(settings, table, "auto")
+        log("LightGBM and H2O-3")
+        return {"rows": len(tables.read(table, table.train)[1]), "metric": "RMSE" if table.is_regression else "log loss",
+                "gradmill": ours, "LightGBM": peers.lightgbm(table), "H2O-3": peers.h2o_automl(table, ours["cpu_seconds"])}
 
-    return {"synthetic": {name: [compare(settings.table(name, rows)) for rows in LOSS_ROWS] for name in tables.SCORED},
-            "real": {table.name: [compare(table)] for table in settings.real_tables}}
+    if not settings.real_tables:
+        raise Failed("it needs --tables")
+    return {"tables": {table.name: compare(table) for table in settings.real_tables}}
 
 
 def strategies(settings: Settings) -> Record:
-    """test loss of --strategy rounds against the default, which is an ensemble at 1.2 million rows"""
-    chosen = [*(settings.table(name, LARGE_ROWS) for name in tables.SCORED), *settings.real_tables]
-    return {"tables": {table.name: {strategy: _score(settings, table, strategy) for strategy in ("auto", "rounds")}
+    """test loss of --strategy rounds against --strategy ensemble, on 1.2 million synthetic rows"""
+    chosen = [settings.table(name, LARGE_ROWS) for name in tables.SCORED]
+    return {"tables": {table.name: {strategy: _score(settings, table, strategy) for strategy in STRATEGIES}
                        for table in chosen}}
 
 
 def cluster(settings: Settings) -> Record:
     """1.2 million clicks in process and on one and two nodes, and the replay of those runs"""
     table, results = settings.table("clicks", LARGE_ROWS), {}
-    for strategy in "auto", "rounds":
+    for strategy in STRATEGIES:
         local = _train(settings, table, 0, "--strategy", strategy, "--threads", 1)
         real = [_train(settings, table, nodes, "--strategy", strategy) for nodes in (1, 2)]
         log("replaying these runs")
@@ -171,6 +174,21 @@ def simulation(settings: Settings) -> Record:
 
     return {"rows": settings.rows(rows),
             "tables": {name: simulate(settings.table(name, rows)) for name in settings.simulated_tables}}
+
+
+def slots(settings: Settings) -> Record:
+    """the letters and the real tables on one simulated machine with up to 64 slots"""
+    def simulate(table: Table) -> list[Record]:
+        log(f"replaying {table.name}")
+        options = {"preset": settings.preset} | ({"time": table.time} if table.time else {})
+        replays = replay.run(table, settings.model, options,
+                             [{**replay.LOOPBACK, "nodes": 1, "slots": count, "coordinator_cores": min(count, 4)}
+                              for count in SLOTS])
+        _require_one_model(replays)
+        return replays
+
+    return {"tables": {table.name: simulate(table)
+                       for table in (tables.letters(settings.directory), *settings.real_tables)}}
 
 
 def letters(settings: Settings) -> Record:
@@ -214,4 +232,5 @@ def torch(_settings: Settings) -> Record:
     return {"gradmill": metrics["time_to_3pct_s"], "peer": metrics["torch_time_to_3pct_s"]}
 
 
-PARTS = {part.__name__: part for part in (loss, strategies, cluster, simulation, letters, encoding, memory, torch)}
+PARTS = {part.__name__: part for part in (loss, strategies, cluster, simulation, slots, letters, encoding,
+                                          memory, torch)}

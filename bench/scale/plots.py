@@ -1,30 +1,12 @@
-"""Plots the loss against rows and the speed-up against nodes."""
+"""Plots the speed-up against nodes."""
 from __future__ import annotations
 
 from pathlib import Path
 
 from matplotlib import pyplot
-from matplotlib.ticker import EngFormatter
 
 from bench.common.figures import save
 from bench.scale.page import Record
-
-
-def loss(record: Record, path: Path) -> None:
-    tables, largest = record["loss"]["synthetic"], record.get("simulation", {"tables": {}})
-    figure, panels = pyplot.subplots(1, len(tables), figsize=(9, 3))
-    for axes, (name, runs) in zip(panels, tables.items()):
-        curves = {system: {run["rows"]: run[system]["loss"] for run in runs} for system in ("gradmill", "LightGBM")}
-        if name in largest["tables"]:
-            curves["gradmill"][largest["rows"]] = largest["tables"][name]["loss"]
-        for system, curve in curves.items():
-            axes.plot(list(curve), list(curve.values()), marker="o", label=system)
-        rows = list(curves["gradmill"])
-        axes.set(title=f"{name} (synthetic)", xscale="log", xlabel="training rows", ylabel=f"test {runs[0]['metric']}")
-        axes.set_xticks(rows, map(EngFormatter(sep=""), rows))
-        axes.minorticks_off()
-    panels[0].legend()
-    save(figure, path)
 
 
 def speed_up(record: Record, path: Path) -> None:

@@ -51,7 +51,7 @@ void Replay::handle(const std::function<coordinator::Actions(TimePoint)>& event)
 
 void Replay::perform(const coordinator::WatchNode& watch) {
   world_.after({}, [this, watch] {
-    const Heartbeat beat = {{watch.address.host, ml::arithmetic_id()}};
+    const Heartbeat beat = {{watch.address.host, ml::arithmetic_id(), cluster_.slots}};
     handle([&](TimePoint now) { return scheduler_.heartbeat(watch.node, beat, now); });
     world_.after(std::chrono::seconds(1), [this, watch] { perform(watch); });
   });

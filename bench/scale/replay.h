@@ -7,10 +7,11 @@
 
 namespace gradmill::bench {
 
-/// A simulated cluster. Its nodes have one slot and the default cache sizes. All traffic passes the
-/// coordinator's full-duplex link, so the nodes' links of the same speed never limit it.
+/// A simulated cluster. Each node has a machine with 32 GiB, and default caches. All traffic passes
+/// the coordinator's full-duplex link, so the nodes' links of the same speed never limit it.
 struct ClusterModel {
   std::uint32_t nodes = 1;
+  std::uint32_t slots = 1;  ///< Of each node.
   std::size_t coordinator_cores = 1;
   double round_trip_seconds = 0;
   double link_seconds_per_byte = 0;
@@ -35,7 +36,8 @@ struct ReplayResult {
 };
 
 /// Tasks and computations really run, and take their CPU time in the simulation. Nothing fails, and
-/// a fit that is one task finishes instead of yielding.
+/// a fit that is one task finishes instead of yielding. A shard that moves to another node is
+/// decoded again, but its ml::ShardMemo moves for free, which flatters trees on several nodes.
 class Replay {
  public:
   /// Submits `job`, which must outlive the replay.
@@ -49,7 +51,7 @@ class Replay {
  private:
   struct Node {
     CacheModel blobs{std::uint64_t{8} << 30U};
-    CacheModel decoded_shards{std::uint64_t{128} << 20U};
+    CacheModel decoded_shards{std::uint64_t{8} << 30U};
   };
   struct Attempt {
     coordinator::StartAttempt start;

@@ -50,7 +50,7 @@ def run(table: Table, output: Path, options: Mapping[str, str],
     costs = {"receive_seconds_per_byte": statistics.median(_receive_seconds() for _ in range(5)) / PROBE_BYTES,
              "store_seconds_per_byte": statistics.median(_store_seconds(PROBE_BYTES) for _ in range(5)) / PROBE_BYTES,
              "commit_seconds": statistics.median(_store_seconds(4096) for _ in range(5))}
-    models = [{**costs, **cluster} for cluster in clusters]
+    models = [{"slots": 1, **costs, **cluster} for cluster in clusters]
     request = {"table": str(table.train), "model": str(output), "options": {"label": table.label, **options},
                "clusters": models}
     done = subprocess.run([PROGRAM], input=json.dumps(request), text=True, capture_output=True)

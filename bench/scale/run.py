@@ -1,12 +1,13 @@
-"""Measures how the loss falls with more rows, and the training time with more nodes.
+"""Measures the loss on large real tables, and how the training time falls with more slots and nodes.
 
-Each part replaces its results in scale.json, from which scale.md and its plots are rendered.
+Each part replaces its results in scale.json, from which scale.md, its plot and a table in the README are rendered.
 """
 from __future__ import annotations
 
 import argparse
 import json
 import os
+import re
 import sys
 import tempfile
 import time
@@ -26,13 +27,13 @@ def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(
         "scripts/bench --scale", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter,
         epilog="parts:\n" + "\n".join(f"  {name:12}{part.__doc__}" for name, part in PARTS.items()))
-    parser.add_argument("--only", nargs="*", choices=PARTS, default=list(PARTS), metavar="PART",
-                        help="the parts to measure (default: all); without a part, only render")
+    parser.add_argument("--only", nargs="*", choices=PARTS, metavar="PART",
+                        help="the parts to measure (default: all; loss only with --tables); without a part, only render")
     parser.add_argument("--size", type=float, default=1, metavar="FACTOR",
                         help="multiplies the rows of the generated tables; below 1, also the size of a partition")
     parser.add_argument("--preset", choices=("auto", "fast", "accurate"), default="auto", help="default: auto")
     parser.add_argument("--tables", type=Path, metavar="DIR",
-                        help="real tables for loss and strategies, listed in index.tsv")
+                        help="real tables for loss and slots, listed in index.tsv")
     parser.add_argument("--simulate", choices=tables.GENERATORS, nargs="+", default=["clicks"],
                         help="the tables of the part simulation (default: clicks, which needs the most traffic)")
     parser.add_argument("--output", type=Path, metavar="DIR",
@@ -40,6 +41,8 @@ def parse_arguments() -> argparse.Namespace:
     options = parser.parse_args()
     if options.size <= 0:
         parser.error("--size must be positive")
+    if options.only is None:
+        options.only = [name for name in PARTS if options.tables or name != "loss"]
     if not options.output:
         options.output = RESULTS if (options.size, options.preset) == (1, "auto") else ROOT / "build" / "scale"
     return options
@@ -48,8 +51,10 @@ def parse_arguments() -> argparse.Namespace:
 def render(record: page.Record, directory: Path) -> None:
     text = page.render(record)
     (directory / "scale.md").write_text(text)
-    if "loss" in record:
-        plots.loss(record, directory / "scale_loss.svg")
+    if "loss" in record and directory == RESULTS:
+        readme = ROOT / "README.md"
+        readme.write_text(re.sub(r"(?s)(?<=<!-- large tables -->).*(?=<!-- end of large tables -->)",
+                                 lambda _: f"\n\n{page.loss_summary(record['loss'])}\n\n", readme.read_text()))
     if record.keys() & {"cluster", "simulation"}:
         plots.speed_up(record, directory / "scale_nodes.svg")
     print(text)

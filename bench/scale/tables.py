@@ -1,4 +1,4 @@
-"""Synthetic tables of any size. All sizes of a table are samples of the same distribution."""
+"""Real tables from a directory, and synthetic tables of any size, whose sizes are samples of one distribution."""
 from __future__ import annotations
 
 from pathlib import Path
@@ -8,6 +8,8 @@ import numpy as np
 import pandas as pd
 import polars
 from numpy.random import Generator, default_rng
+
+from bench.common.processes import ROOT
 
 BLOCK_ROWS = 100_000
 TEST_ROWS = 100_000
@@ -19,7 +21,8 @@ class Table(NamedTuple):
     test: Path
     label: str
     is_regression: bool
-    codes: tuple[str, ...] = ()  # Numeric columns that are IDs. Only the peer is given this list.
+    categories: tuple[str, ...] = ()  # Only the peers are told which numeric columns are categories.
+    time: str = ""  # The column by which the test rows are the latest.
 
 
 # In each generator, `fixed` draws the distribution's parameters, and `random` draws the rows.
@@ -79,7 +82,6 @@ def numbers(_fixed: Generator, random: Generator, rows: int) -> dict[str, np.nda
 
 
 GENERATORS = {"clicks": clicks, "sales": sales, "terrain": terrain, "numbers": numbers}
-CODES = {"clicks": ("region",), "sales": ("store", "article")}
 SCORED = ("clicks", "sales", "terrain")
 
 
@@ -96,23 +98,32 @@ def _write(name: str, rows: int, seed: int, directory: Path) -> Path:
 
 def synthetic(name: str, rows: int, directory: Path) -> Table:
     """Writes a table unless `directory` has it. All sizes share the test rows."""
-    return Table(name, _write(name, rows, 1, directory), _write(name, TEST_ROWS, 2, directory), "y", name == "sales",
-                 CODES.get(name, ()))
+    return Table(name, _write(name, rows, 1, directory), _write(name, TEST_ROWS, 2, directory), "y", name == "sales")
+
+
+def letters(directory: Path) -> Table:
+    """Joins the training files of the letters."""
+    source, path = ROOT / "data" / "letters", directory / "letters.csv"
+    path.write_text("".join(part.read_text() for part in sorted(source.glob("train_letters*.txt"))))
+    return Table("letters", path, source / "validate_letters.txt", "17", False)
 
 
 def listed(directory: Path) -> list[Table]:
-    """Returns the tables of a directory with an index.tsv, as for scripts/bench --tables."""
+    """Returns the tables of a directory with an index.tsv, as for scripts/bench --tables. They may be Parquet files."""
     def file(name: str, part: str) -> Path:
-        plain = directory.resolve() / name / f"{part}.csv"
-        return plain if plain.exists() else plain.with_suffix(".csv.gz").resolve(strict=True)
+        paths = [directory.resolve() / name / f"{part}.{suffix}" for suffix in ("parquet", "csv", "csv.gz")]
+        return next(filter(Path.exists, paths), paths[-1]).resolve(strict=True)
 
-    return [Table(row.name, file(row.name, "train"), file(row.name, "test"), row.label, row.task == "regression")
-            for row in pd.read_csv(directory / "index.tsv", sep="\t").itertuples()]
+    return [Table(row["name"], file(row["name"], "train"), file(row["name"], "test"), row["label"],
+                  row["task"] == "regression", tuple(str(row.get("categories", "")).split(",")),
+                  row["time"] if row.get("split") == "time" else "")
+            for row in pd.read_csv(directory / "index.tsv", sep="\t").to_dict("records")]
 
 
 def read(table: Table, path: Path) -> tuple[pd.DataFrame, pd.Series]:
     """Returns the features and the labels. Classes are strings."""
-    features = pd.read_csv(path, dtype={table.label: float if table.is_regression else str})
+    types = {table.label: float if table.is_regression else str}
+    features = pd.read_parquet(path).astype(types) if path.suffix == ".parquet" else pd.read_csv(path, dtype=types)
     return features, features.pop(table.label)
 
 
