@@ -141,6 +141,56 @@ def test_consecutive_rows_of_a_subject_get_a_warning_and_an_honest_score():
     )
 
 
+def with_hospitals(table):
+    beds = np.random.default_rng(1).integers(1, 9, len(table) // 200) * 100
+    return table.assign(beds=np.repeat(beds, 200))
+
+
+def with_admission_dates(table):
+    days = np.random.default_rng(1).integers(0, 1500, len(table) // 20)
+    return table.assign(day=pd.Timestamp("2020-01-01") + pd.to_timedelta(np.repeat(days, 20), "D"))
+
+
+def with_only_categories(table):
+    return table.assign(age=table.age.map("a{}".format), height=table.height.map("h{}".format))
+
+
+@pytest.mark.parametrize("layout", [with_hospitals, with_admission_dates, with_only_categories])
+def test_subjects_are_found_beside_other_runs_and_without_numbers(layout):
+    table = layout(patients(600))
+    assert "hidden_subjects" in codes(fit(table, "score", preset="fast", epochs=1))
+
+
+def test_subjects_that_a_sorted_column_numbers_are_not_hidden():
+    table = patients(200).assign(member=np.arange(4000) // 20)
+    assert "hidden_subjects" not in codes(fit(table, "score", preset="fast", epochs=1))
+
+
+def test_a_table_that_is_sorted_by_two_categories_has_no_subjects():
+    table = trips(4000).sort_values(["origin", "destination"])
+    assert "hidden_subjects" not in codes(fit(table, "delay", preset="fast", epochs=1))
+
+
+def test_a_quantity_that_drifts_along_the_table_is_no_subject():
+    random = np.random.default_rng(1)
+    level = np.repeat(np.cumsum(random.normal(size=400)), 10)
+    table = pd.DataFrame({"level": level, "flow": level + random.normal(size=4000)})
+    assert "hidden_subjects" not in codes(fit(table, "flow", preset="fast", epochs=1))
+
+
+def test_a_cross_with_dates_suggests_a_split_by_time():
+    random = np.random.default_rng(1)
+    day, town = random.integers(0, 100, 30_000), random.integers(0, 12, 30_000)
+    table = pd.DataFrame(
+        {
+            "day": pd.Timestamp("2020-01-01") + pd.to_timedelta(day, "D"),
+            "town": [f"t{n}" for n in town],
+            "rain": random.normal(size=(100, 12))[day, town] + random.normal(size=30_000),
+        }
+    )
+    assert "time_split_suggested" in codes(fit(table, "rain", preset="fast", epochs=1))
+
+
 def test_the_advice_to_shuffle_lets_a_model_learn_its_subjects():
     model = fit(patients(200).sample(frac=1, random_state=1), "score", learners="trees")
     assert "hidden_subjects" not in codes(model)
@@ -165,6 +215,13 @@ def test_repeating_ids_get_no_advice_to_ignore_them():
     model = fit(table, "rating", preset="fast")
     assert "identifier_feature" not in codes(model)
     assert model.metrics_["rmse"] < 0.45
+
+
+def test_ratings_get_no_advice_to_group_by_an_id():
+    user, film = np.random.default_rng(1).integers(0, 60, (2, 1500))
+    rating = EFFECTS[0, 0, user] + EFFECTS[1, 0, film]
+    table = pd.DataFrame({"user_id": user, "film_id": film, "rating": rating})
+    assert codes(fit(table, "rating", preset="fast")) == set()
 
 
 def test_a_label_that_is_constant_in_every_cell_is_learned():

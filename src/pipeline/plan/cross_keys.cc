@@ -44,7 +44,13 @@ class KeyMaker {
       if (is_time) {
         add_periods();
       } else {
+        const std::size_t first = keys_.described.size();
         add_number(column.name, *number);
+        if (number->date_format.find_first_of("Yy") != std::string::npos) {
+          for (DescribedKey& key : std::span(keys_.described).subspan(first)) {
+            key.date_column = column.name;
+          }
+        }
       }
       add_date_parts(column.name, *number);
       return;
@@ -133,7 +139,7 @@ class KeyMaker {
     }
     if (!input.codes.empty()) {
       add({ml::KeyKind::kId, 1, static_cast<std::uint32_t>(input.codes.size() + 1)},
-          input.date_format.empty() ? name : name + " (day)",
+          input.date_format.empty() ? name : name + " (date)",
           kExact,
           KeyRole::kCode);
     }

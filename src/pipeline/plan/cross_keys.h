@@ -24,6 +24,7 @@ struct DescribedKey {
   ml::CrossKey key;
   std::string name;  ///< Such as "price (8 bins)" or "departure (hour)".
   KeyRole role = KeyRole::kCrossed;
+  std::string date_column{};  ///< Set if the levels are dates, which later rows will not have.
 };
 
 struct SampleKeys {

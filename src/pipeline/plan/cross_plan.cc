@@ -122,6 +122,27 @@ ml::SearchOptions search_options(const Planning& planning, const DataShape& shap
           .stop = planning.options.stop};
 }
 
+/// A cross with a date, such as the weather of one day in one town, says nothing about later rows.
+void warn_of_crossed_dates(Planning& planning,
+                           const SampleKeys& keys,
+                           std::span<const ml::FoundCross> crosses) {
+  const auto is_suggestion = [](const Diagnostic& warning) {
+    return warning.code == "time_split_suggested";
+  };
+  if (planning.schema.time || planning.schema.group || planning.validation != nullptr ||
+      std::ranges::any_of(planning.schema.warnings, is_suggestion)) {
+    return;
+  }
+  for (const ml::FoundCross& cross : crosses) {
+    for (const std::size_t key : cross.keys) {
+      if (const std::string& column = keys.described[key].date_column; !column.empty()) {
+        planning.warn(time_split_suggestion(column));
+        return;
+      }
+    }
+  }
+}
+
 }  // namespace
 
 CrossChoice plan_crosses(Planning& planning,
@@ -189,12 +210,12 @@ CrossChoice plan_crosses(Planning& planning,
   }
   if (const std::size_t count = found.crosses.size(); count > 0) {
     planning.note({.code = "crosses",
-                   .message = fmt::format("{} of columns {} the label{} {}",
+                   .message = fmt::format("trying {} of columns{} {}",
                                           count == 1 ? "a cross" : fmt::format("{} crosses", count),
-                                          count == 1 ? "predicts" : "predict",
                                           count == 1 ? ":" : ", such as",
                                           plain_line(choice.names[choice.names.size() - count]))});
   }
+  warn_of_crossed_dates(planning, keys, found.crosses);
   shape.cross_inputs = inputs();
   plan.cells_max = kCrossBytesMax / (sizeof(std::int64_t) + width * sizeof(float)) /
                    std::max<std::size_t>(4, found.crosses.size());

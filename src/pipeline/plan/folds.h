@@ -92,6 +92,12 @@ struct RowGroups {
                                                        std::vector<std::uint32_t>& rows,
                                                        const RowGroups& groups);
 
+/// Returns whether a column's name suggests that it identifies subjects, like user_id or patient.
+[[nodiscard]] bool is_subject_name(const std::string& name);
+
+/// Returns the warning that suggests --time with `column`.
+[[nodiscard]] Diagnostic time_split_suggestion(const std::string& column);
+
 /// Returns warnings that suggest --group or --time with a column, which may be an ignored one.
 /// Examines some rows of `table`, which may be a sample and must be in file order.
 /// Empty if either option is set.

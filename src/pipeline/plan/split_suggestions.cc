@@ -19,6 +19,7 @@ namespace {
 
 constexpr std::size_t kSuggestionRowsMin = 30;
 constexpr std::uint64_t kSuggestionValuesMin = 10;
+constexpr double kSimilar = 0.25;  // An intraclass correlation of 0.44 for normal values.
 
 /// Returns whether a column's values repeat often enough to identify subjects.
 bool has_repeated_values(const table::ColumnSummary& column, const table::Schema& schema) {
@@ -48,20 +49,6 @@ std::vector<std::uint32_t> draw_suggestion_rows(const table::Table& table,
     }
   }
   return rows;
-}
-
-bool is_subject_name(const std::string& name) {
-  constexpr std::array<std::string_view, 9> kNames = {"subject",
-                                                      "patient",
-                                                      "participant",
-                                                      "person",
-                                                      "user",
-                                                      "customer",
-                                                      "speaker",
-                                                      "session",
-                                                      "device"};
-  return table::is_identifier_name(name) ||
-         std::ranges::count(kNames, table::to_lower_ascii(name)) > 0;
 }
 
 bool is_time_name(const std::string& name) {
@@ -155,12 +142,33 @@ double feature_similarity(const table::Table& table,
   return sum / std::max(1, count);
 }
 
+/// Returns whether the IDs of column `n` are combined freely with those of another column, like
+/// users and films. A model of such a table is meant for known IDs.
+bool is_crossed_with_other_ids(const table::Table& table,
+                               const table::Schema& schema,
+                               std::size_t n,
+                               std::span<const std::uint32_t> rows) {
+  const auto determines = [&](std::size_t first, std::size_t second) {
+    return similarity_in_groups(table.columns[second].cells,
+                                false,
+                                make_row_triplets(table.columns[first], rows, false)) >= kSimilar;
+  };
+  for (std::size_t other = 0; other < table.columns.size(); ++other) {
+    if (const table::ColumnSummary& column = schema.columns[other];
+        other != n && schema.is_feature(other) && is_subject_name(column.name) &&
+        column.values >= kSuggestionValuesMin && has_repeated_values(column, schema) &&
+        !determines(n, other) && !determines(other, n)) {
+      return true;
+    }
+  }
+  return false;
+}
+
 /// Rates the evidence that column `n` identifies subjects. Returns 0 if it is insufficient.
 double subject_evidence(const table::Table& table,
                         const table::Schema& schema,
                         std::size_t n,
                         std::span<const std::uint32_t> rows) {
-  constexpr double kSimilar = 0.25;  // An intraclass correlation of 0.44 for normal values.
   constexpr double kNearlyConstant = 0.9;
   constexpr std::size_t kMeasurementsMax = 200;  // Wider tables would take seconds to examine.
   const table::ColumnSummary& summary = schema.columns[n];
@@ -185,7 +193,10 @@ double subject_evidence(const table::Table& table,
   }
   const double features = feature_similarity(table, schema, n, triplets);
   if (is_named) {
-    return std::max(label, features) >= kSimilar ? 2 + label + features : 0;
+    return std::max(label, features) >= kSimilar &&
+                   !is_crossed_with_other_ids(table, schema, n, rows)
+               ? 2 + label + features
+               : 0;
   }
   // A useful category also makes labels similar, so an unremarkable name requires more evidence.
   return features >= 2 * kSimilar || (label >= kNearlyConstant && !may_be_measurement)
@@ -256,6 +267,29 @@ double time_evidence(const table::Table& table,
 
 }  // namespace
 
+bool is_subject_name(const std::string& name) {
+  constexpr std::array<std::string_view, 9> kNames = {"subject",
+                                                      "patient",
+                                                      "participant",
+                                                      "person",
+                                                      "user",
+                                                      "customer",
+                                                      "speaker",
+                                                      "session",
+                                                      "device"};
+  return table::is_identifier_name(name) ||
+         std::ranges::count(kNames, table::to_lower_ascii(name)) > 0;
+}
+
+Diagnostic time_split_suggestion(const std::string& column) {
+  return {.code = "time_split_suggested",
+          .column = column,
+          .message = fmt::format("the data may change with the time in column {}, but is "
+                                 "validated only within the training period",
+                                 formats::in_quotes(column)),
+          .remedy = {"time", column, "use {} to validate on later rows"}};
+}
+
 Diagnostics split_suggestions(const table::Table& table, const table::Schema& schema) {
   if (schema.group || schema.time) {
     return {};
@@ -279,12 +313,7 @@ Diagnostics split_suggestions(const table::Table& table, const table::Schema& sc
   };
   Diagnostics warnings;
   if (const std::optional<std::string> name = best_column(time_evidence)) {
-    warnings.push_back({.code = "time_split_suggested",
-                        .column = *name,
-                        .message = fmt::format("the data may change with the time in column {}, "
-                                               "but is validated only within the training period",
-                                               formats::in_quotes(*name)),
-                        .remedy = {"time", name, "use {} to validate on later rows"}});
+    warnings.push_back(time_split_suggestion(*name));
   }
   std::shuffle(rows.begin(), rows.end(), random);
   if (const std::optional<std::string> name = best_column(subject_evidence)) {
@@ -294,7 +323,9 @@ Diagnostics split_suggestions(const table::Table& table, const table::Schema& sc
          .message = fmt::format("rows with the same {} resemble each other, so the validation "
                                 "error is optimistic for new values of that column",
                                 formats::in_quotes(*name)),
-         .remedy = {"group", name, "use {} to keep such rows in one fold"}});
+         .remedy = {"group",
+                    name,
+                    "if you will predict for new values, use {} to keep such rows in one fold"}});
   }
   return warnings;
 }

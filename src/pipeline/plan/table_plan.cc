@@ -56,6 +56,9 @@ void group_hidden_subjects(Planning& planning) {
     const HiddenSubjects subjects =
         find_hidden_subjects(planning.sample(), planning.training.positions(), planning.schema);
     planning.fold_columns = subjects.columns;
+    std::erase_if(planning.schema.warnings, [&](const Diagnostic& warning) {
+      return warning.code == "group_split_suggested" && !subjects.columns.empty();
+    });
     planning.warn(subjects.warning());
   }
 }
