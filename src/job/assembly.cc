@@ -112,7 +112,8 @@ void store_importance(formats::ModelFile& file,
   }
   const Blob shard = load((validation.empty() ? specification.shards : validation).front());
   formats::ModelFile measured = {file.problem, file.members, file.metadata, {}, file.crosses};
-  if (specification.ensemble() != nullptr && formats::view_shard(*shard.bytes).rows >= kRowsOfSimilarMembers) {
+  if (specification.ensemble() != nullptr &&
+      formats::view_shard(*shard.bytes).rows >= kRowsOfSimilarMembers) {
     measured.members = first_members(trained);
   }
   std::string held_out;

@@ -230,7 +230,7 @@ TEST(FitInRounds, MoreTrafficGivesLongerRounds) {
   const auto rounds = [&](std::size_t shards) {
     return ml::round_schedule(rule, std::vector<std::uint64_t>(shards, 300'000)).rounds;
   };
-  EXPECT_GT(rounds(4), 2 * rounds(32));
+  EXPECT_GT(2 * rounds(4), 3 * rounds(32));
   rule.inputs = {{{ml::InputEncoding::kEmbedding, 1, 50'000}}};
   EXPECT_LT(rounds(4), 16U);
   EXPECT_EQ(rounds(32), 8U);

@@ -170,11 +170,15 @@ class RoundFits final : public RunningFits {
       fit.merged = next.progress;
     }
     const std::uint64_t answer_bytes_max = fit.rounds->answer_bytes_max();
+    // The first member goes ahead of the others, so that a job that is stopped early has a model.
+    const std::uint32_t step =
+        index <= ml::trial_count(definition_.specification->ensemble()->portfolio) ? 1 : 2;
     for (std::size_t shard = 0; shard < definition_.shard_rows.size(); ++shard) {
       Task& task = effects.tasks.emplace_back(
-          Task{.key = {1, next_task_++},
+          Task{.key = {step, next_task_++},
                .input = {.operation = Operation::kFitRound,
                          .learner = fit.learner,
+                         .rounds = step,
                          .weights = fit.state.front(),
                          .shard = definition_.specification->shards[shard],
                          .attachments =

@@ -93,7 +93,10 @@ std::string validation_method(const JobSpecification& specification) {
   if (plan == nullptr || !plan->validation.empty() || plan->portfolio.folds() == 1) {
     return "";
   }
-  return plan->portfolio.is_temporal ? "out-of-time" : "cross-validated";
+  if (plan->portfolio.is_temporal) {
+    return "out-of-time";
+  }
+  return plan->portfolio.members() > 1 ? "cross-validated" : "";
 }
 
 Leaderboard make_leaderboard(const JobSpecification& specification,

@@ -43,8 +43,9 @@ std::string ensemble_note(const ml::Portfolio& portfolio) {
                      is_network ? "network" : "model",
                      portfolio.members() == 1 ? "" : "s",
                      is_network ? "of " + topology : "(" + topology + ")",
-                     portfolio.is_temporal ? "after a backtest on the latest rows"
-                                           : "one per cross-validation fold");
+                     portfolio.is_temporal      ? "after a backtest on the latest rows"
+                     : portfolio.members() == 1 ? "validated on held-out rows"
+                                                : "one per cross-validation fold");
 }
 
 }  // namespace

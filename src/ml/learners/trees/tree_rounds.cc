@@ -219,8 +219,11 @@ class TreeMerge {
 
   void report_progress() {
     constexpr double kTypicalRounds = 24;
-    // The number of rounds is not known in advance, so the fraction only approaches 1.
-    next_.progress.fraction = message_.round / (message_.round + kTypicalRounds / 2);
+    // Validation may end a fit at any round, so the fraction is an estimate.
+    const double of_limit =
+        static_cast<double>(rounds_in(history_.batches.size())) / config_.rounds;
+    next_.progress.fraction =
+        std::max(message_.round / (message_.round + kTypicalRounds / 2), std::min(0.99, of_limit));
     const std::size_t stride = history_.batches.size() / kCurvePointsMax + 1;
     for (std::size_t n = 0; n < history_.batches.size(); n += stride) {
       if (const BatchScore& batch = history_.batches[n];
