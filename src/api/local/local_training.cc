@@ -93,6 +93,8 @@ class LocalTraining {
   struct CachedShard {
     std::mutex mutex;
     std::shared_ptr<const job::PreparedShard> rows;
+    bool can_be_prepared_again = false;
+    std::uint64_t last_use = 0;  // Guarded by shards_mutex_.
   };
 
   static void require_progress(bool condition) {
@@ -163,24 +165,44 @@ class LocalTraining {
             std::ranges::any_of(ensemble->portfolio.candidates, has_other_key));
   }
 
-  /// Nothing is evicted, because rounds scan the shards cyclically.
+  /// Releases what finished fits have left. Running fits use their shards in every cycle.
+  void evict_idle_shards(const CachedShard& locked) {
+    constexpr std::uint64_t kIdleCycles = 4;
+    const std::lock_guard lock(shards_mutex_);
+    for (auto& [key, cached] : shards_) {
+      if (&cached == &locked || cached.last_use + kIdleCycles * shards_.size() > shard_uses_) {
+        continue;
+      }
+      if (const std::unique_lock idle(cached.mutex, std::try_to_lock);
+          idle && cached.rows != nullptr && cached.can_be_prepared_again) {
+        prepared_bytes_ -= std::exchange(cached.rows, nullptr)->bytes;
+      }
+    }
+  }
+
+  /// Rounds scan the shards cyclically, so a full cache keeps its shards instead of the latest.
   std::shared_ptr<const job::PreparedShard> prepared_shard(const TaskInput& input) {
     const std::string key = job::prepared_shard_key(input);
     std::unique_lock lock(shards_mutex_);
     CachedShard& cached = shards_[{input.shard, key}];
+    cached.last_use = ++shard_uses_;
     lock.unlock();
     const std::lock_guard converting(cached.mutex);
     if (cached.rows != nullptr) {
       return cached.rows;
     }
+    evict_idle_shards(cached);
     auto rows = job::prepare_shard(load_(input.shard), input);
     // The first shard is cached whatever its size, because all fits of an ensemble share it.
-    if (prepared_bytes_.fetch_add(rows->bytes) < sample_cache_bytes_) {
-      cached.rows = rows;
-      if (!is_needed_later(input.shard, key)) {
-        blobs_.erase(input.shard);
-        release_freed_memory();
-      }
+    if (prepared_bytes_.fetch_add(rows->bytes) >= sample_cache_bytes_) {
+      prepared_bytes_ -= rows->bytes;
+      return rows;
+    }
+    cached.rows = rows;
+    cached.can_be_prepared_again = is_needed_later(input.shard, key);
+    if (!cached.can_be_prepared_again) {
+      blobs_.erase(input.shard);
+      release_freed_memory();
     }
     return rows;
   }
@@ -247,6 +269,7 @@ class LocalTraining {
   std::mutex shards_mutex_;
   std::map<std::pair<BlobRef, std::string>, CachedShard>
       shards_;  // By shard and job::prepared_shard_key().
+  std::uint64_t shard_uses_ = 0;
   std::atomic<std::uint64_t> prepared_bytes_ = 0;
 };
 
