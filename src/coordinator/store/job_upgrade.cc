@@ -39,14 +39,16 @@ bool runs_workflow(const JobSpecification& specification) {
          (specification.prediction() != nullptr && specification.prediction()->source);
 }
 
-/// Returns whether a job's fits would compute target statistics of their own.
-bool has_member_statistics(const JobSpecification& specification) {
+/// Returns whether a job's fits would compute target statistics of their own, or grow by rules that
+/// have changed.
+bool has_earlier_recipe(const JobSpecification& specification) {
   const EnsemblePlan* const plan = specification.ensemble();
   return plan != nullptr &&
-         std::ranges::any_of(plan->portfolio.candidates, [](const ml::LearnerPtr& learner) {
-           return ml::InputLayout::from_text(learner->settings().value("inputs", ""))
-                      .statistics_size() > 0;
-         });
+         (plan->portfolio.growth_steps > 0 ||
+          std::ranges::any_of(plan->portfolio.candidates, [](const ml::LearnerPtr& learner) {
+            return ml::InputLayout::from_text(learner->settings().value("inputs", ""))
+                       .statistics_size() > 0;
+          }));
 }
 
 void upgrade_job(SqlConnection& sql, const Document& row) try {
@@ -54,7 +56,7 @@ void upgrade_job(SqlConnection& sql, const Document& row) try {
   const std::string feature = remove_withdrawn_feature(document.at("specification"));
   const auto job = deserialize<JobAdded>(document.dump());
   const JobSpecification& specification = *job.definition.specification;
-  if (feature.empty() && !runs_workflow(specification) && !has_member_statistics(specification)) {
+  if (feature.empty() && !runs_workflow(specification) && !has_earlier_recipe(specification)) {
     return;
   }
   auto progress = deserialize<JobProgress>(schema::kProgress.get(sql, row.name).value_or(""));
