@@ -3,6 +3,7 @@ from __future__ import annotations
 
 import contextlib
 import io
+import socket
 import tempfile
 import time
 from pathlib import Path
@@ -44,6 +45,10 @@ def lightgbm(table: tables.Table) -> dict[str, float]:
 
     start = time.process_time()
     features, labels, test = _features(table)
+    classes = None
+    if not table.is_regression:
+        codes, classes = labels.factorize()
+        labels = pd.Series(codes)
     if table.time:
         order = np.argsort(tables.read(table, table.train)[0][table.time].to_numpy(), kind="stable")
     else:
@@ -56,7 +61,7 @@ def lightgbm(table: tables.Table) -> dict[str, float]:
               callbacks=[early_stopping(20, verbose=False)])
     if table.time:
         model.set_params(n_estimators=model.best_iteration_).fit(features, labels)
-    values, classes = (model.predict(test), None) if table.is_regression else (model.predict_proba(test), pd.Index(model.classes_))
+    values = model.predict(test) if table.is_regression else model.predict_proba(test)
     return {"cpu_seconds": time.process_time() - start, "loss": _loss(table, values, classes)}
 
 
@@ -73,7 +78,10 @@ def h2o_automl(table: tables.Table, seconds: float) -> dict[str, Optional[float]
             frame.to_csv(Path(directory, name), index=False)
             return h2o.import_file(str(Path(directory, name)), header=1, col_types=types)
 
-        h2o.init(nthreads=1, max_mem_size="12G", ice_root=directory, bind_to_localhost=True, verbose=False,
+        with socket.socket() as probe:  # On the usual port, the client may find the previous server as it shuts down.
+            probe.bind(("127.0.0.1", 0))
+            port = probe.getsockname()[1]
+        h2o.init(port=port, nthreads=1, max_mem_size="12G", ice_root=directory, bind_to_localhost=True, verbose=False,
                  jvm_custom_args=["-XX:ActiveProcessorCount=1"])
         try:
             h2o.no_progress()
