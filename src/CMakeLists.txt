@@ -10,8 +10,8 @@ gradmill_precompile(gradmill_headers_WARM FLAGS ${GRADMILL_WARM_FLAGS} LINK fmt:
 gradmill_library(base LINK fmt::fmt nlohmann_json::nlohmann_json Threads::Threads HOT all)
 gradmill_library(ml USES base HOT training fits trees boosting WARM learners)
 gradmill_library(model USES ml HOT rows WARM files jobs schema)
-gradmill_library(pipeline USES model HOT prediction WARM training partitions COLD exchange)
 gradmill_library(blob USES base COLD stores)
+gradmill_library(pipeline USES model blob HOT prediction WARM training partitions COLD exchange)
 
 # Only the libraries from here on may depend on Thrift, and so use this header.
 gradmill_precompile(gradmill_headers_COLD FLAGS ${GRADMILL_COLD_FLAGS} LINK fmt::fmt gradmill_wire_types
@@ -24,7 +24,7 @@ gradmill_library(model_server USES rest COLD all)
 gradmill_library(node USES pipeline common WARM all)
 gradmill_library(client USES pipeline common COLD support)
 gradmill_library(cli USES client model_server COLD commands)
-gradmill_library(coordinator USES blob rest HOT serving WARM scheduler COLD service store api program)
+gradmill_library(coordinator USES rest HOT serving WARM scheduler COLD service store api program)
 
 add_subdirectory(base)
 add_subdirectory(blob)

@@ -67,7 +67,7 @@ declare -A allowed=(
               pipeline/split pipeline/vision pipeline/workflow job/* model/formats model/pretrained protocol table/*"
   [pipeline/embed]="pipeline/encode pipeline/options pipeline/read pipeline/split pipeline/workflow base/formats
                     job/prediction ml model/formats model/pretrained protocol"
-  [pipeline/encode]="pipeline/plan pipeline/split base/formats ml model/evaluation model/formats protocol table/*"
+  [pipeline/encode]="pipeline/plan pipeline/split base/formats job ml model/evaluation model/formats protocol table/*"
   [pipeline/evaluate]="pipeline/encode pipeline/plan pipeline/predict pipeline/read base/formats ml/* model model/evaluation
                        model/formats protocol table/*"
   [pipeline/options]="base/formats ml/* model/formats protocol table/*"
@@ -84,7 +84,7 @@ declare -A allowed=(
 
   [api]="api/local base/formats gradmill ml/* model model/evaluation model/exchange model/explanation model/formats
          model/pretrained pipeline/* protocol table/*"
-  [api/local]="job ml/threads model model/evaluation model/pretrained pipeline/* protocol table"
+  [api/local]="blob job ml/threads model model/evaluation model/pretrained pipeline/* protocol table/*"
   [serving/model_server]="serving/rest serving/rest/inference model model/exchange model/formats model/monitoring
                           net/http net/rpc protocol wire"
   [serving/rest]="net/http net/rpc pipeline/options protocol wire"
@@ -92,7 +92,7 @@ declare -A allowed=(
                             pipeline/predict protocol table/* wire"
 
   [$c]="$c/access $c/adapter $c/api $c/autoscale $c/command_line $c/election $c/service $c/serving $c/store base/formats
-        base/program ml/kernel net/faults net/pki net/rpc"
+        base/program blob ml/kernel net/faults net/pki net/rpc"
   [$c/access]="$c/ports net/pki net/rpc wire"
   [$c/adapter]="$c/access $c/ports $c/service $c/serving net/rpc protocol wire"
   [$c/api]="$c/access $c/adapter $c/api/live $c/api/routes $c/ports $c/service $c/serving model model/formats
@@ -118,22 +118,23 @@ declare -A allowed=(
 
   [compute_node]="compute_node/adapter compute_node/command_line compute_node/membership compute_node/worker
                   base/program ml/* model/pretrained net/faults net/rpc pipeline"
-  [compute_node/adapter]="compute_node/membership compute_node/worker net/faults net/pki net/rpc protocol wire"
+  [compute_node/adapter]="compute_node/membership compute_node/worker blob net/faults net/pki net/rpc protocol wire"
   [compute_node/command_line]="compute_node/worker base/program ml/kernel net/pki protocol"
   [compute_node/membership]="protocol"
-  [compute_node/worker]="job ml/* model protocol worker"
+  [compute_node/worker]="blob job ml/* model protocol worker"
 
   [client]="client/adapter client/commands client/link client/request base/program"
   [client/adapter]="client/link client/login net/rpc wire"
   [client/api]="client/adapter client/files client/link client/login api gradmill pipeline/* protocol table/read wire"
   [client/commands]="client/adapter client/files client/link client/login client/report client/request api/local
-                     base/formats base/program ml/* model model/evaluation model/exchange model/explanation
+                     base/formats base/program blob ml/* model model/evaluation model/exchange model/explanation
                      model/formats model/pretrained net/http net/pki net/rpc pipeline/* protocol serving/model_server
-                     serving/rest table/read wire"
-  [client/files]="client/link model/exchange model/formats pipeline/* protocol table/* wire"
+                     serving/rest table/* wire"
+  [client/delay_load]=""
+  [client/files]="client/link api/local blob model/exchange model/formats pipeline/* protocol table/* wire"
   [client/link]="model model/monitoring net/rpc pipeline/evaluate protocol wire"
   [client/login]="net/pki"
-  [client/report]="client/request base/formats base/program ml/* model/evaluation model/exchange model/formats protocol
+  [client/report]="blob client/request base/formats base/program ml/* model/evaluation model/exchange model/formats protocol
                    table/* wire"
   [client/request]="client/login base/formats base/program ml pipeline/* protocol table/*"
 )
@@ -160,7 +161,7 @@ may_use_library() {
     openssl/ssl.h) [[ $1 == net/rpc/* ]] ;;
     sqlite3* | libpq*) [[ $1 == $c/store/sql/* ]] ;;
     onnx/* | google/protobuf/*) [[ $1 == model/exchange/* ]] ;;
-    curl/*) [[ $1 == @(blob/*|$c/autoscale/kubernetes.cc) ]] ;;
+    curl/*) [[ $1 == @(blob/*|client/delay_load/*|$c/autoscale/kubernetes.cc) ]] ;;
     pugixml*) [[ $1 == blob/* ]] ;;
     zip.h) [[ $1 == base/formats/* ]] ;;
     # Boost is slow to compile, so it stays in a few source files.

@@ -5,7 +5,7 @@
 namespace cpp gradmill.wire
 
 /** The protocol version. Increment it for any change that an older peer would misinterpret. */
-const i32 PROTOCOL_VERSION = 19
+const i32 PROTOCOL_VERSION = 20
 
 /** The kind of program at one end of a connection. */
 enum Role { UNKNOWN = 0, CLIENT = 1, COORDINATOR = 2, NODE = 3 }
@@ -136,7 +136,8 @@ struct PutBlobRequest {
   1: BlobRef blob,  // The blob to upload.
   2: i64 offset,    // Byte offset of this chunk within the blob.
   3: binary data,   // Content of the chunk, at most 4 MiB.
-  4: Fence fence    // Used only in requests to nodes.
+  4: Fence fence,   // Used only in requests to nodes.
+  5: optional Digest name  // For nodes: the digest by which tasks know a range of an object.
 }
 
 struct PutBlobResponse {

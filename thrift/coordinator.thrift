@@ -793,9 +793,11 @@ struct NodeStatus {
                       // they are not installed.
   28: string finetune_runtime, // Identifies the CPU type and libraries that train image networks;
                                // empty if they are not installed.
-  29: list<string> sandbox_missing  // The mechanisms that the sandbox of its worker processes lacks:
+  29: list<string> sandbox_missing, // The mechanisms that the sandbox of its worker processes lacks:
                                     // landlock or seccomp. Empty if it is complete, or if the node
                                     // cannot start workers.
+  30: string relay_reason  // Why the node cannot use an S3 service, whose data the coordinator
+                           // then relays; empty if it can, or has not tried.
 }
 
 /** Registers a node with the coordinator. The node retries until the call is acknowledged. */
@@ -1253,6 +1255,14 @@ service CoordinatorService {
               3: common.NotFound missing, 4: common.Unavailable unavailable,
               5: common.NotAllowed refused),
   files.GetFileChunkResponse getFileChunk(1: files.GetFileChunkRequest request)
+      throws (1: common.InvalidRequest invalid, 2: common.Internal internal,
+              3: common.NotFound missing, 4: common.Unavailable unavailable,
+              5: common.NotAllowed refused),
+  files.ListObjectsResponse listObjects(1: files.ListObjectsRequest request)
+      throws (1: common.InvalidRequest invalid, 2: common.Internal internal,
+              3: common.NotFound missing, 4: common.Unavailable unavailable,
+              5: common.NotAllowed refused),
+  files.GetFileChunkResponse readObject(1: files.ReadObjectRequest request)
       throws (1: common.InvalidRequest invalid, 2: common.Internal internal,
               3: common.NotFound missing, 4: common.Unavailable unavailable,
               5: common.NotAllowed refused),

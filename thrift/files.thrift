@@ -47,6 +47,31 @@ struct GetFileChunkResponse {
   2: i64 checksum  // The 64-bit XXH3 of `data`, which detects corruption in transit.
 }
 
+/** An object in an S3 bucket, with the content that it had when it was listed. */
+struct ObjectVersion {
+  1: string url,  // As s3://BUCKET/KEY.
+  2: i64 bytes,
+  3: string etag
+}
+
+/** Lists the object at a URL, or else those below it. The coordinator must allow the URL. */
+struct ListObjectsRequest {
+  1: string url,
+  2: string cursor  // Empty, or the `next_cursor` of the previous response.
+}
+
+struct ListObjectsResponse {
+  1: list<ObjectVersion> objects,  // In order of their keys.
+  2: string next_cursor            // Empty on the last page.
+}
+
+/** Reads a range of an object. It fails if the object has changed. */
+struct ReadObjectRequest {
+  1: ObjectVersion object,
+  2: i64 offset,
+  3: i64 bytes  // From 1 to 4 MiB.
+}
+
 /** The name and content of a new file version. */
 struct NewFile {
   1: string name,

@@ -45,6 +45,13 @@ enum TaskState {
   YIELDED = 10    // A fit stopped early. The fields of DONE are set, and `delta` is a checkpoint.
 }
 
+/** An attachment that is a range of a larger blob, which the node may have produced itself. */
+struct AttachmentOrigin {
+  1: i32 attachment,  // Its zero-based index.
+  2: common.BlobRef whole,
+  3: i64 offset
+}
+
 /**
  * Starts a task attempt. The node responds as soon as the outcome is known, or with RUNNING after
  * `wait_ms`.
@@ -72,6 +79,10 @@ struct RunTaskRequest {
   18: bool embeds_for_training,      // For EMBED: images are not cropped.
   19: i32 fold,                      // For FIT and FIT_ROUND: the fold that is held out.
   20: i32 shard_index,               // For FIT_ROUND: the position of `shard` in its job.
+  21: i32 slices,                    // For TRAIN_SHARD and FIT_ROUND: if positive, the result is a
+                                     // payload with this many parts.
+  22: list<AttachmentOrigin> origins,
+  23: bool stores_payloads,          // The node may be asked to upload the payloads.
   13: optional common.BlobRef checkpoint,  // The checkpoint from which a fit resumes.
   14: optional binary checkpoint_data  // The checkpoint inline, if it is small.
 }
@@ -81,6 +92,15 @@ struct PollTaskRequest {
   2: TaskId task,
   3: i32 wait_ms,  // Maximum wait, at most 1000 ms.
   4: bool should_yield  // Asks a fit to stop with a checkpoint. Other tasks ignore it.
+}
+
+/** A bulk result that only other tasks read. */
+struct Payload {
+  1: common.BlobRef blob,
+  2: list<common.BlobRef> slices,  // If not empty, the consecutive ranges of `blob`.
+  3: string md5,                   // In Base64, if the request has `stores_payloads`.
+  4: optional binary data          // The bytes, if all payloads together have at most 64 KiB.
+                                   // Otherwise use getBlob or transferBlobs.
 }
 
 struct TaskResponse {
@@ -105,7 +125,34 @@ struct TaskResponse {
                                    // its size limit.
   15: double fraction,             // The completed fraction of a fit, from 0 to 1.
   16: list<common.EpochMetrics> curve,  // A fit's learning curve so far.
-  17: optional common.TrainingLog training_log
+  17: optional common.TrainingLog training_log,
+  18: list<Payload> payloads,      // If DONE.
+  19: i64 payloads_checksum        // Covers their fields other than `data`.
+}
+
+/** A request to an object store that needs no credentials. It is a secret. */
+struct PresignedBlob {
+  1: common.BlobRef blob,
+  2: string url,
+  3: list<string> headers,  // As "name: value".
+  4: bool is_object_range   // The digest names a range of an object instead of hashing it.
+}
+
+/**
+ * Starts to download missing inputs of an attempt, or to upload its payloads. This replaces the
+ * connection's previous transfer. Without `blobs`, it polls that transfer instead.
+ */
+struct TransferRequest {
+  1: common.Fence fence,
+  2: TaskId task,
+  3: bool is_upload,
+  4: list<PresignedBlob> blobs,  // At most 256.
+  5: i32 wait_ms                 // Maximum wait, at most 1000 ms.
+}
+
+struct TransferResponse {
+  1: bool has_ended,
+  2: string failure  // Why the node could not use the object store; empty on success.
 }
 
 struct CancelTaskRequest {
@@ -206,6 +253,10 @@ service NodeService {
               3: common.Unavailable unavailable, 4: common.NotFound missing,
               5: common.NotAllowed refused),
   common.GetBlobResponse getBlob(1: common.GetBlobRequest request)
+      throws (1: common.InvalidRequest invalid, 2: common.Internal internal,
+              3: common.NotFound missing, 4: common.Unavailable unavailable,
+              5: common.NotAllowed refused),
+  TransferResponse transferBlobs(1: TransferRequest request)
       throws (1: common.InvalidRequest invalid, 2: common.Internal internal,
               3: common.NotFound missing, 4: common.Unavailable unavailable,
               5: common.NotAllowed refused),

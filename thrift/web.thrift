@@ -172,7 +172,8 @@ struct PromotionResult {
 struct PredictDataRequest {
   1: string job_id,   // Chosen by the client, or random if empty. Resubmitting an ID refers to the
                       // existing job.
-  2: string data_id,  // A file, as store:NAME or store:NAME@VERSION, or images, as store:PREFIX/.
+  2: string data_id,  // A file, as store:NAME or store:NAME@VERSION, images, as store:PREFIX/, or
+                      // a table in a bucket, as s3://BUCKET/KEY or s3://BUCKET/PREFIX/.
   3: string model,    // A model reference: NAME, NAME@VERSION or NAME@ALIAS.
   4: bool labelled,   // True if the table includes the actual classes, for measuring accuracy.
   5: i32 priority,    // From -100 to 100. Jobs with a higher priority are scheduled first.
@@ -185,7 +186,8 @@ struct PredictDataRequest {
   10: i32 batch_size,  // Rows per task; 0 selects the default.
   11: string output,  // Makes the job write a new version of the stored file store:NAME when it
                       // succeeds. NAME ends in .csv, .parquet or .npy. With a .csv or .parquet
-                      // file, `data_id` may also be a folder of tables.
+                      // file, `data_id` may also be a folder of tables. With s3://BUCKET/PREFIX/,
+                      // the job writes parts below that empty prefix instead, and then _SUCCESS.
   12: list<string> keep,  // Input columns to copy to the output, besides identifiers.
   13: string threshold,   // For `output`, overrides the decision threshold: P, or LABEL=P.
   14: optional double interval,  // For `output`, adds prediction intervals with this coverage.

@@ -1,6 +1,6 @@
 # The simulated clusters of scripts/bench --scale. The code that it measures is in the libraries.
 gradmill_benchmark(scale_replay main.cc measured_job.cc replay.cc)
-target_compile_options(scale_replay PRIVATE -Og)
+target_compile_options(scale_replay PRIVATE -O1)
 gradmill_compile_together(scale_replay)
 gradmill_link(scale_replay gradmill_coordinator)
 

@@ -19,6 +19,9 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(ClusterModel,
                                    coordinator_cores,
                                    round_trip_seconds,
                                    link_seconds_per_byte,
+                                   store_servers,
+                                   store_link_seconds_per_byte,
+                                   store_request_seconds,
                                    receive_seconds_per_byte,
                                    commit_seconds,
                                    store_seconds_per_byte)
@@ -30,9 +33,9 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(ReplayResult,
                                    coordinator_seconds,
                                    compute_seconds,
                                    transfer_seconds,
-                                   sent_bytes,
-                                   shard_bytes,
-                                   received_bytes)
+                                   bytes,
+                                   coordinator_bytes,
+                                   shard_copies)
 
 namespace {
 

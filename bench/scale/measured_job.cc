@@ -6,8 +6,11 @@
 
 #include <nlohmann/json.hpp>
 
+#include "base/buckets.h"
 #include "base/error.h"
 #include "base/spilled_bytes.h"
+#include "blob/s3_signature.h"
+#include "job/ensemble/round_merge.h"
 #include "pipeline/submission.h"
 
 namespace gradmill::bench {
@@ -18,13 +21,11 @@ double cpu_seconds(const std::function<void()>& work) {
   return static_cast<double>(std::clock() - start) / CLOCKS_PER_SEC;
 }
 
-std::vector<BlobRef> blobs_of(const TaskInput& input) {
-  std::vector<BlobRef> blobs = {input.weights.ref};
+std::vector<Blob> blobs_of(const TaskInput& input) {
+  std::vector<Blob> blobs = input.attachments;
+  blobs.push_back(input.weights);
   if (input.has_shard()) {
-    blobs.push_back(input.shard);
-  }
-  for (const Blob& attachment : input.attachments) {
-    blobs.push_back(attachment.ref);
+    blobs.push_back({input.shard, nullptr});
   }
   return blobs;
 }
@@ -57,19 +58,31 @@ MeasuredJob::MeasuredJob(const std::string& path,
   definition_.specification = std::make_shared<const JobSpecification>(training.specification);
 }
 
-MeasuredTask MeasuredJob::measure(TaskKey key, TaskInput input) {
+Blob MeasuredJob::load(const BlobRef& ref) const {
+  return blobs_.contains(ref) ? blobs_.at(ref) : Blob{ref, *std::shared_ptr(lent_.at(ref))};
+}
+
+Blob MeasuredJob::lend(const Blob& blob) {
+  std::shared_ptr<SharedBytes> pin = lent_[blob.ref].lock();
+  if (pin == nullptr) {
+    lent_[blob.ref] = pin = std::make_shared<SharedBytes>(blob.bytes);
+  }
+  return {.ref = blob.ref, .bytes = nullptr, .pin = pin};
+}
+
+MeasuredTask MeasuredJob::measure(TaskKey key, TaskInput input, bool stores_payloads) {
   MeasuredTask task = {input.learner != nullptr ? input.learner->settings().dump() : input.stage};
   task.identity += std::to_string(input.shard_index);
-  for (const BlobRef& blob : blobs_of(input)) {
-    task.identity += blob.digest.hex();
+  for (const Blob& blob : blobs_of(input)) {
+    task.identity += blob.ref.digest.hex();
   }
   if (const auto known = tasks_.find(task.identity); known != tasks_.end()) {
     return known->second;
   }
+  const BlobLoader loader = std::bind_front(&MeasuredJob::load, this);
+  input.weights = load_blob(input.weights, loader);
   for (Blob& attachment : input.attachments) {
-    if (attachment.bytes == nullptr) {
-      attachment = load(attachment.ref);
-    }
+    attachment = load_blob(attachment, loader);
   }
   std::shared_ptr<const job::PreparedShard> shard;
   if (input.has_shard()) {
@@ -89,8 +102,16 @@ MeasuredTask MeasuredJob::measure(TaskKey key, TaskInput input) {
     if (Blob& output = task.run.result.output; output.ref.bytes > kInlineBytesMax) {
       output.ref.digest = sha256(*output.bytes);
     }
+    for (Payload& payload : task.run.result.payloads) {
+      hash_payload(payload);
+      payload.md5 = stores_payloads ? blob::content_md5(*payload.blob.bytes) : "";
+    }
   });
   task.run.result.compute_seconds = task.seconds;
+  if (input.stage == job::kMergeStage) {  // Its request has the time of the round, which differs.
+    task.identity.clear();
+    return task;
+  }
   return tasks_[task.identity] = task;
 }
 

@@ -17,7 +17,7 @@ namespace gradmill::bench {
 double cpu_seconds(const std::function<void()>& work);
 
 /// Returns the blobs that a node needs for a task.
-[[nodiscard]] std::vector<BlobRef> blobs_of(const TaskInput& input);
+[[nodiscard]] std::vector<Blob> blobs_of(const TaskInput& input);
 
 /// The result and the costs of a task.
 struct MeasuredTask {
@@ -37,11 +37,14 @@ class MeasuredJob {
               std::size_t replays);
 
   [[nodiscard]] const job::Definition& definition() const { return definition_; }
-  [[nodiscard]] Blob load(const BlobRef& ref) const { return blobs_.at(ref); }
+  [[nodiscard]] Blob load(const BlobRef& ref) const;
   void store(const Blob& blob) { blobs_.emplace(blob.ref, blob); }
 
+  /// Returns a blob with a pin instead of bytes, which load() knows while the pin exists.
+  [[nodiscard]] Blob lend(const Blob& blob);
+
   /// Runs a task, unless its result is known.
-  [[nodiscard]] MeasuredTask measure(TaskKey key, TaskInput input);
+  [[nodiscard]] MeasuredTask measure(TaskKey key, TaskInput input, bool stores_payloads);
   /// Frees a result once every replay has released it, because all results may not fit in memory.
   void release(const MeasuredTask& task, const void* replay);
 
@@ -50,6 +53,7 @@ class MeasuredJob {
   job::Definition definition_;
   job::TaskRunner runner_{1};
   std::map<BlobRef, Blob> blobs_;
+  std::map<BlobRef, std::weak_ptr<SharedBytes>> lent_;
   std::map<Digest, std::pair<std::shared_ptr<const job::PreparedShard>, double>> shards_;
   std::map<std::string, MeasuredTask> tasks_;
   std::map<std::string, std::set<const void*>> released_by_;

@@ -88,6 +88,11 @@ class Client {
   /// Returns the same model as gradmill::train(), without registering it. Uploads only data that
   /// the cluster lacks. A stop request cancels the job. Throws Error(kFailed) if the job fails.
   [[nodiscard]] TrainResult train(Dataset data, const TrainOptions& options = {}) const;
+  /// Like train(), for gradmill::train_on_files(). The nodes read `s3://` URLs and `store:` paths
+  /// in place.
+  [[nodiscard]] TrainResult train_on_files(const std::string& path,
+                                           const std::string& validation = "",
+                                           const TrainOptions& options = {}) const;
   /// Like train(), for gradmill::train_images(). In both, the nodes compute any embeddings, and the
   /// backbone is registered as a model if the cluster lacks it.
   [[nodiscard]] TrainResult train_images(std::span<const InputItem> images,

@@ -31,7 +31,8 @@ class Dataset {
   Dataset() = default;
 
   /// Reads a file, or all table files of a directory, in any format that `gradmill train` accepts.
-  /// `sheet` selects a worksheet of a workbook. For prediction, prefer Model::read().
+  /// `path` may be an `s3://` or `https://` URL. `sheet` selects a worksheet of a workbook. For
+  /// prediction, prefer Model::read().
   [[nodiscard]] static Dataset read(const std::string& path, const std::string& sheet = "");
 
   /// Appends a numeric column, in which NaN and infinity are missing values.

@@ -59,6 +59,14 @@ struct TrainResult {
                                 const TrainOptions& options = {},
                                 const RunOptions& run = {});
 
+/// Like train(), for the table at `path`, which may exceed the memory: a file, a directory, or an
+/// `s3://` or `https://` URL. `validation` is another such path, or empty. `options` must not have
+/// sample weights or validation data.
+[[nodiscard]] TrainResult train_on_files(const std::string& path,
+                                         const std::string& validation = "",
+                                         const TrainOptions& options = {},
+                                         const RunOptions& run = {});
+
 /// Like train(), but trains a classifier on the embeddings of labelled images, which are cached on
 /// disk. The model includes the backbone. Unreadable images are skipped with a warning. Options
 /// that refer to a table's columns or rows must be empty. With the option {"fine_tune", "true"} or

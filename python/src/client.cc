@@ -43,6 +43,16 @@ TrainResult train_remotely(const Client& client,
   });
 }
 
+TrainResult train_files_remotely(const Client& client,
+                                 const std::string& path,
+                                 const std::string& validation,
+                                 TrainOptions options,
+                                 const ProgressCallback& on_progress) {
+  return run_training(std::move(options), on_progress, [&](const auto& tracked, const auto& stop) {
+    return client.with_stop(stop).train_on_files(path, validation, tracked);
+  });
+}
+
 TrainResult train_images_remotely(const Client& client,
                                   const std::vector<InputItem>& images,
                                   TrainOptions options,
@@ -92,6 +102,7 @@ void bind_client(nb::module_& module) {
   nb::class_<Client>(module, "Client")
       .def(nb::init<ClientOptions>())
       .def("train", train_remotely, "Trains a model, and leaves the data set empty.")
+      .def("train_on_files", train_files_remotely)
       .def("train_images", train_images_remotely)
       .def("predict", remote_call(&Client::predict))
       .def("predict_items", &remote_item_call<&Client::predict_items>)

@@ -128,6 +128,7 @@ void bind_model(nb::module_& module) {
   nb::class_<Model>(module, "Model")
       .def_static("load", &Model::load, nb::call_guard<nb::gil_scoped_release>())
       .def_static("import_pretrained", &import_pretrained)
+      .def("read", &Model::read, nb::call_guard<nb::gil_scoped_release>())
       .def("save", &Model::save, nb::call_guard<nb::gil_scoped_release>())
       .def("__getstate__",
            [](const Model& model) {
@@ -171,6 +172,16 @@ TrainResult train_on_table(Dataset& data,
                            const ProgressCallback& on_progress) {
   return run_training(std::move(options), on_progress, [&](const auto& tracked, const auto& stop) {
     return train(std::move(data), tracked, {threads, stop});
+  });
+}
+
+TrainResult train_on_paths(const std::string& path,
+                           const std::string& validation,
+                           TrainOptions options,
+                           int threads,
+                           const ProgressCallback& on_progress) {
+  return run_training(std::move(options), on_progress, [&](const auto& tracked, const auto& stop) {
+    return train_on_files(path, validation, tracked, {threads, stop});
   });
 }
 
@@ -237,6 +248,13 @@ void bind_table_training(nb::module_& module) {
              nb::arg("threads"),
              nb::arg("on_progress").none(),
              "Train a model in this process, leaving `data` empty.");
+  module.def("train_on_files",
+             &train_on_paths,
+             nb::arg("path"),
+             nb::arg("validation"),
+             nb::arg("options"),
+             nb::arg("threads"),
+             nb::arg("on_progress").none());
   module.def("train_images",
              &train_on_images,
              nb::arg("images"),

@@ -9,6 +9,7 @@
 #include <fmt/core.h>
 
 #include "api/api_access.h"
+#include "api/local/url_input.h"
 #include "base/error.h"
 #include "base/formats/text.h"
 #include "table/read/csv/text_input.h"
@@ -97,7 +98,8 @@ std::size_t pipeline::matrix_rows(const MatrixView& matrix) {
 }
 
 Dataset Dataset::read(const std::string& path, const std::string& sheet) {
-  const std::vector<std::string> files = table::list_table_files(path);
+  const pipeline::LocalInput input(path);
+  const std::vector<std::string> files = table::list_table_files(input.path());
   return pipeline::ApiAccess::make_dataset({table::read_table(files, {.sheet = sheet}), files});
 }
 

@@ -1,10 +1,12 @@
 #include "gradmill/evaluation.h"
 
+#include <map>
 #include <utility>
 
 #include <nlohmann/json.hpp>
 
 #include "api/api_access.h"
+#include "api/local/url_input.h"
 #include "base/error.h"
 #include "pipeline/evaluate/report.h"
 #include "pipeline/read/idx_images.h"
@@ -58,15 +60,19 @@ std::string evaluate(std::vector<EvaluationInput> inputs,
   require_input(!inputs.empty(), "there is no model to evaluate");
   const model::PredictOptions predicting = {pipeline::thread_count(run), run.stop};
   pipeline::ComparisonBuilder builder(options);
+  const std::string& path = inputs.front().path;
+  const std::string name = pipeline::is_url(path) ? pipeline::url_label(path) : path;
+  std::map<std::string, pipeline::LocalInput> copies;
   for (EvaluationInput& input : inputs) {
+    input.path = copies.try_emplace(input.path, input.path, run.stop).first->second.path();
     const model::Model& loaded = pipeline::ApiAccess::loaded(input.model);
     const auto read = [&](const std::vector<std::string>& keep) {
       return pipeline::input_to_evaluate(input, loaded.signature(), keep);
     };
     builder.add(input.name, loaded, read, predicting);
   }
-  return pipeline::report_text(pipeline::evaluation_report(
-      std::move(builder).finish(), inputs.front().path, options, predicting));
+  return pipeline::report_text(
+      pipeline::evaluation_report(std::move(builder).finish(), name, options, predicting));
 }
 
 std::string evaluation_html(std::string_view json) { return pipeline::report_html(json); }

@@ -8,6 +8,7 @@
 #include <fmt/core.h>
 
 #include "api/api_access.h"
+#include "api/local/url_input.h"
 #include "base/error.h"
 #include "base/processors.h"
 #include "model/evaluation/difficulty.h"
@@ -181,14 +182,19 @@ void pipeline::set_targets(table::Table& table,
 Model::Model(std::shared_ptr<const Impl> impl) : impl_(std::move(impl)) {}
 
 Model Model::load(const std::string& path) {
-  return pipeline::ApiAccess::make_model(exchange::read_model_file(path), path);
+  return pipeline::ApiAccess::make_model(
+      exchange::read_model_file(pipeline::LocalInput(path).path()),
+      pipeline::is_url(path) ? pipeline::url_label(path) : path);
 }
 
 Model Model::import_pretrained(const std::string& source, const std::stop_token& stop) {
   return load(model::import_pretrained(pipeline::import_source(source), "", {.stop = stop}));
 }
 
-void Model::save(const std::string& path) const { exchange::write_model_file(path, impl_->file); }
+void Model::save(const std::string& path) const {
+  pipeline::write_file_or_object(
+      path, [this](const std::string& local) { exchange::write_model_file(local, impl_->file); });
+}
 
 Model Model::from_bytes(std::string_view bytes) {
   return pipeline::ApiAccess::make_model(share_bytes(std::string(bytes)), "the serialised model");
@@ -261,7 +267,8 @@ std::string Model::parameters_sha256() const {
 }
 
 Dataset Model::read(const std::string& path, const std::string& sheet) const {
-  const std::vector<std::string> files = table::list_table_files(path);
+  const pipeline::LocalInput input(path);
+  const std::vector<std::string> files = table::list_table_files(input.path());
   return pipeline::ApiAccess::make_dataset(
       {table::read_table(
            files, pipeline::input_read_options(table_signature(*impl_->loaded), {.sheet = sheet})),

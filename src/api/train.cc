@@ -4,6 +4,8 @@
 
 #include "api/api_access.h"
 #include "api/local/local_training.h"
+#include "api/local/own_buckets.h"
+#include "api/training_files.h"
 #include "pipeline/embed/backbone_source.h"
 #include "pipeline/options/option_scope.h"
 #include "protocol/leaderboard_codec.h"
@@ -47,6 +49,7 @@ TrainResult train_in_process(pipeline::TrainingInput input,
   }
   pipeline::Resolvers resolvers;
   resolvers.threads = local.threads;
+  resolvers.buckets = pipeline::own_buckets();
   resolvers.backbone = [&](const std::string& source) {
     return pipeline::local_backbone(source, {.stop = run.stop});
   };
@@ -112,6 +115,14 @@ TrainResult pipeline::make_train_result(Model trained,
 
 TrainResult train(Dataset data, const TrainOptions& options, const RunOptions& run) {
   return train_in_process(pipeline::training_input(std::move(data), options), options, run);
+}
+
+TrainResult train_on_files(const std::string& path,
+                           const std::string& validation,
+                           const TrainOptions& options,
+                           const RunOptions& run) {
+  const pipeline::TrainingFiles files(path, validation, options, run.stop);
+  return train_in_process(files.paths, options, run);
 }
 
 TrainResult train_images(std::span<const InputItem> images,

@@ -31,10 +31,15 @@ struct BlobRef {
   friend auto operator<=>(const BlobRef&, const BlobRef&) = default;
 };
 
+struct BlobOrigin;
+
 /// A blob and its content. Copies share the content, so they are cheap and thread-safe.
 struct Blob {
   BlobRef ref;
-  SharedBytes bytes;
+  SharedBytes bytes;  ///< Null if the content is elsewhere; see load_blob().
+  /// Set if the blob is a range of something larger, and so is not stored under its own digest.
+  std::shared_ptr<const BlobOrigin> origin{};
+  std::shared_ptr<void> pin{};  ///< Keeps a blob in the store although no commit refers to it yet.
 };
 
 /// Creates a blob in memory and computes its digest.

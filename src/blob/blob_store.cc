@@ -2,6 +2,7 @@
 
 #include <cstdlib>
 
+#include "base/buckets.h"
 #include "blob/directory_store.h"
 #include "blob/s3_config.h"
 #include "blob/s3_store.h"

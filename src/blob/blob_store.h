@@ -11,6 +11,7 @@
 #include "base/blob.h"
 #include "base/blob_buffer.h"
 #include "base/error.h"
+#include "base/signed_request.h"
 
 namespace gradmill::blob {
 
@@ -24,6 +25,22 @@ struct Object {
 struct ObjectInfo {
   std::string key;
   std::uint64_t bytes = 0;
+};
+
+/// Lets other machines transfer the objects of a store without credentials. Thread-safe. Methods
+/// throw Error(kUnavailable) if the credentials cannot be renewed.
+class Presigner {
+ public:
+  virtual ~Presigner() = default;
+
+  /// Returns a GET of a range of at least one byte.
+  [[nodiscard]] virtual SignedRequest sign_read(const std::string& key,
+                                                std::uint64_t offset,
+                                                std::uint64_t bytes) = 0;
+  /// Returns a PUT that the service accepts only with this content; see content_md5().
+  [[nodiscard]] virtual SignedRequest sign_write(const std::string& key,
+                                                 const BlobRef& ref,
+                                                 const std::string& md5) = 0;
 };
 
 /// Stores immutable objects by key. Thread-safe.
@@ -52,6 +69,8 @@ class BlobStore {
   virtual void remove(const std::string& key) = 0;
   /// Lists the objects whose keys start with `key_namespace` and a slash, in no particular order.
   [[nodiscard]] virtual std::vector<ObjectInfo> list(const std::string& key_namespace) = 0;
+  /// Returns null unless other machines can reach the objects over HTTP.
+  [[nodiscard]] virtual Presigner* presigner() { return nullptr; }
 };
 
 /// Reports that a stored object does not match its SHA-256 digest.
@@ -61,7 +80,7 @@ class CorruptBlob final : public Error {
 };
 
 /// Opens the store at `location`: a directory, which is created if necessary, or
-/// `s3://BUCKET[/PREFIX]`, which is configured by the standard `AWS_*` environment variables.
+/// `s3://BUCKET[/PREFIX]`, which is configured as in load_aws_settings().
 /// Throws Error(kInvalidInput) if the location is unusable, the bucket is missing or access is
 /// denied.
 [[nodiscard]] std::unique_ptr<BlobStore> open_blob_store(const std::string& location);

@@ -1,26 +1,20 @@
-// The address, credentials and limits of an S3 blob store.
+// The address, credentials and limits of an S3 bucket.
 #pragma once
 
 #include <chrono>
 #include <cstddef>
-#include <functional>
 #include <string>
 #include <string_view>
 
+#include "blob/aws_settings.h"
+
 namespace gradmill::blob {
 
-inline constexpr std::string_view kS3Scheme = "s3://";
-
-/// Everything needed to reach one bucket. Contains secrets: never log it.
+/// Everything needed to reach one bucket.
 struct S3Config {
   std::string bucket;
-  std::string bucket_url;  ///< Has no trailing slash and no credentials.
-  std::string prefix;      ///< Empty, or ends with a slash.
-  std::string region;
-  std::string access_key_id;
-  std::string secret_access_key;
-  std::string session_token;  ///< Empty unless the credentials are temporary.
-  std::string ca_bundle;      ///< A PEM file; empty selects the system's certificates.
+  AwsSettings aws;
+  std::string prefix{};  ///< Of all keys. Empty, or ends with a slash.
 
   /// An attempt fails if it cannot connect, or transfers next to nothing, for this long.
   std::chrono::seconds stall_timeout{10};
@@ -30,15 +24,13 @@ struct S3Config {
   std::size_t part_bytes = std::size_t{16} << 20U;
   /// The number of keys to request per page of a listing.
   unsigned page_size = 1000;
+
+  /// Returns the bucket's URL if it is in `region`, without a trailing slash.
+  [[nodiscard]] std::string bucket_url(const std::string& region) const;
 };
 
-/// Looks up an environment variable, like std::getenv.
-using Environment = std::function<const char*(const char* name)>;
-
-/// Combines `location`, which is `s3://BUCKET[/PREFIX]`, with the variables AWS_ACCESS_KEY_ID,
-/// AWS_SECRET_ACCESS_KEY, AWS_SESSION_TOKEN, AWS_REGION or AWS_DEFAULT_REGION, AWS_ENDPOINT_URL_S3
-/// or AWS_ENDPOINT_URL, and AWS_CA_BUNDLE. Empty variables count as unset. Throws
-/// Error(kInvalidInput) if a value is missing or malformed.
+/// Combines a blob store's `location`, which is `s3://BUCKET[/PREFIX]`, with load_aws_settings().
+/// Throws Error(kInvalidInput) if a value is malformed or there are no credentials.
 [[nodiscard]] S3Config make_s3_config(std::string_view location, const Environment& environment);
 
 }  // namespace gradmill::blob

@@ -8,8 +8,8 @@
 
 #include "base/error.h"
 #include "base/json_text.h"
+#include "blob/http_client.h"
 #include "blob/s3_config.h"
-#include "blob/s3_transport.h"
 
 namespace gradmill::blob {
 namespace {

@@ -16,7 +16,7 @@ gradmill_sources(gradmill_client_support
           api/session.cc
           files/catalog.cc files/chunk_plan.cc files/cluster_training.cc files/download.cc
           files/input_download.cc files/local_file.cc files/model_argument.cc
-          files/model_download.cc files/upload.cc link/cluster_model.cc link/coordinator_client.cc link/failover_channel.cc link/lookups.cc
+          files/model_download.cc files/upload.cc link/cluster_buckets.cc link/cluster_model.cc link/coordinator_client.cc link/failover_channel.cc link/lookups.cc
           link/promotion.cc link/retry_timer.cc login/login.cc login/own_cluster.cc
           report/attribution_tables.cc report/candidate_table.cc
           report/ensemble_profile.cc report/explanation_table.cc report/fault_table.cc report/file_tables.cc
@@ -32,14 +32,21 @@ gradmill_sources(gradmill_client_support
           report/evaluation_tables.cc request/submit_request.cc request/train_request.cc request/training_options.cc)
 gradmill_program(client gradmill_cli)
 
-execute_process(COMMAND "${CMAKE_COMMAND}" -E env LC_ALL=C "${CMAKE_OBJDUMP}" -p "${GRADMILL_XGBOOST}"
-                OUTPUT_VARIABLE xgboost_headers COMMAND_ERROR_IS_FATAL ANY)
-if(xgboost_headers MATCHES "SONAME +([^\n]+)")  # A static library is linked as usual.
-  target_sources(client PRIVATE delay_load_xgboost.cc)
-  target_compile_definitions(client PRIVATE GRADMILL_XGBOOST_SONAME="${CMAKE_MATCH_1}")
-  target_link_options(client PRIVATE LINKER:--as-needed)
-  target_link_libraries(client PRIVATE ${CMAKE_DL_LIBS})
-endif()
+# Makes the client load a library on its first call, through the stubs in a source file. A static library is linked as usual.
+function(gradmill_delay_load stubs library)
+  execute_process(COMMAND "${CMAKE_COMMAND}" -E env LC_ALL=C "${CMAKE_OBJDUMP}" -p "${library}"
+                  OUTPUT_VARIABLE headers COMMAND_ERROR_IS_FATAL ANY)
+  if(headers MATCHES "SONAME +([^\n]+)")
+    target_sources(client PRIVATE ${stubs})
+    set_source_files_properties(${stubs} PROPERTIES COMPILE_DEFINITIONS GRADMILL_SONAME="${CMAKE_MATCH_1}")
+  endif()
+endfunction()
+
+get_target_property(curl_library CURL::libcurl LOCATION)
+gradmill_delay_load(delay_load/curl.cc "${curl_library}")
+gradmill_delay_load(delay_load/xgboost.cc "${GRADMILL_XGBOOST}")
+target_link_options(client PRIVATE LINKER:--as-needed)
+target_link_libraries(client PRIVATE ${CMAKE_DL_LIBS})
 
 # `gradmill` is the user-facing name of the client.
 add_custom_command(TARGET client POST_BUILD VERBATIM

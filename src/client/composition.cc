@@ -124,7 +124,9 @@ int run_request(const Request& request) {
     return run(request, link, console);
   } catch (const Error& error) {
     if (interrupted) {
-      print_notice(plain_line(error.what()));
+      // The signal also ends a worker that is just starting, which looks like a missing package.
+      print_notice(error.diagnostic().code == "missing_extra" ? "interrupted"
+                                                              : plain_line(error.what()));
       return program::kDetached;
     }
     if (error.code() == ErrorCode::kUnreachable && !channel->reached() &&

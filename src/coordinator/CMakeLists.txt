@@ -3,9 +3,9 @@ add_subdirectory(scheduler)
 add_subdirectory(serving)
 add_subdirectory(store)
 gradmill_sources(gradmill_coordinator_service
-  SOURCES service/blob_repository.cc service/coordinator.cc service/coordinator_actions.cc
+  SOURCES service/allowed_buckets.cc service/blob_repository.cc service/coordinator.cc service/coordinator_actions.cc
           service/coordinator_events.cc service/durable_calls.cc service/event_quota.cc service/fault_relay.cc
-          service/cleanup.cc
+          service/cleanup.cc service/direct_access.cc
           service/file_report.cc service/file_stream.cc service/garbage_collector.cc service/job_computations.cc
           service/job_intake.cc service/job_predictions.cc service/job_removal.cc service/job_results.cc
           service/job_service.cc service/journal.cc service/membership.cc service/model_building.cc
@@ -13,7 +13,7 @@ gradmill_sources(gradmill_coordinator_service
           service/node_session.cc service/node_sessions.cc service/note_log.cc service/recent_calls.cc
           service/shared_scheduler.cc service/statistics/job_recorders.cc service/statistics/task_timer.cc
           service/statistics_report.cc service/status_report.cc service/submissions.cc service/task_run.cc
-          service/upload_tracker.cc)
+          service/task_transfers.cc service/upload_tracker.cc)
 gradmill_sources(gradmill_coordinator_serving
   SOURCES adapter/thrift_node_link.cc service/statistics/duration_sketch.cc service/statistics/model_recorders.cc
           service/statistics/query_recorder.cc service/statistics/rate_window.cc)

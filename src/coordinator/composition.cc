@@ -15,6 +15,7 @@
 #include "base/processors.h"
 #include "base/program/exit_code.h"
 #include "base/program/process.h"
+#include "blob/s3_buckets.h"
 #include "coordinator/adapter/coordinator_handler.h"
 #include "coordinator/adapter/thrift_node_link.h"
 #include "coordinator/api/site.h"
@@ -89,6 +90,18 @@ CoordinatorOptions options_for(const ServeRequest& request, const StoredState& s
   std::uint32_t& kept = options.scheduler.retention.jobs;
   kept = request.keep_jobs > 0 ? request.keep_jobs : std::max(kept, state.keep_jobs);
   return options;
+}
+
+/// Reports a mistake in the AWS settings now, instead of in the first job.
+std::shared_ptr<SigningBuckets> open_buckets(const ServeRequest& request) {
+  const BucketRules& rules = request.options.bucket_rules;
+  if (rules.readable.empty() && rules.writable.empty()) {
+    return nullptr;
+  }
+  const auto buckets = std::make_shared<blob::S3Buckets>(request.s3_profile);
+  require_input(buckets->has_credentials() || rules.writable.empty(),
+                "--allow-write requires AWS credentials; set the AWS_* variables, or --s3-profile");
+  return buckets;
 }
 
 /// Loads the stored state and applies --forget-joined.
@@ -409,6 +422,7 @@ int serve(const std::vector<std::string>& words) {
   }
   prepare_process(*request);
   request->store = with_default_directory(request->store);
+  request->options.buckets = open_buckets(*request);
   const std::optional<BoundPorts> ports = ports_before_restart();
   if (ports) {
     request->listen.port = ports->rpc;

@@ -94,12 +94,13 @@ struct Summary {
 };
 
 /// The most blobs that one entry may have.
-inline constexpr std::size_t kEntryBlobsMax = 16;
+inline constexpr std::size_t kEntryBlobsMax = 64;
 
 /// A part of the state from which a job resumes. Only its kind interprets it.
 struct Entry {
   std::string document{};  ///< JSON text.
-  /// All have bytes. A digest may be zero; the store computes it if it writes the blob.
+  /// Each has bytes or is a stored Payload. With bytes, its digest may be zero; the store computes
+  /// it if it writes the blob.
   std::vector<Blob> blobs{};
   bool recomputable = false;  ///< If it is found corrupt, drop it instead of failing the job.
 };
@@ -130,8 +131,8 @@ struct Successor {
 struct Commit {
   Summary summary;                                          ///< Replaces the previous summary.
   std::map<std::uint32_t, std::optional<Entry>> entries{};  ///< Upserts; nullopt deletes.
-  std::map<std::uint64_t, Blob> outputs{};                  ///< Upserts, with digests and bytes.
-  std::optional<RoundReport> report{};                      ///< Appended to the job's history.
+  std::map<std::uint64_t, Blob> outputs{};  ///< Upserts, like Entry::blobs but with digests.
+  std::optional<RoundReport> report{};      ///< Appended to the job's history.
   /// Replaces the job's definition, and deletes all earlier entries and outputs. The kind receives
   /// no further events; the executor creates the next one once this commit is durable.
   std::optional<Successor> successor{};

@@ -53,10 +53,13 @@ std::unique_ptr<Kind> make_kind(const Definition& definition,
                                 KindServices services) {
   const Overload create = {
       [&](const RoundsPlan&) {
-        return make_rounds_kind({definition, std::move(services.validate), services.digests},
+        return make_rounds_kind({definition,
+                                 std::move(services.validate),
+                                 services.digests,
+                                 services.has_direct_transfers},
                                 state);
       },
-      [&](const EnsemblePlan&) { return make_ensemble_kind(definition, state, services.digests); },
+      [&](const EnsemblePlan&) { return make_ensemble_kind(definition, state, services); },
       [&](const SourcePlan&) { return make_workflow_kind(definition, state, services.preparer); },
       [&](const PredictionPlan& plan) {
         return plan.source ? make_workflow_kind(definition, state, services.preparer)

@@ -37,6 +37,8 @@ struct KindServices {
   RoundValidator validate{};             ///< For a RoundsPlan.
   std::shared_ptr<Preparer> preparer{};  ///< For jobs that read files.
   WeightDigests digests = WeightDigests::kComputed;
+  /// Whether nodes can exchange payloads through the store. It never affects a result.
+  bool has_direct_transfers = false;
 };
 
 /// Creates the kind that continues from `state`, which includes at least the initial commit. Quick

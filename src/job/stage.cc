@@ -5,7 +5,10 @@
 #include <utility>
 
 #include "base/error.h"
+#include "job/ensemble/round_merge.h"
 #include "job/ensemble/validation_task.h"
+#include "job/rounds/sum_task.h"
+#include "job/task_output.h"
 
 namespace gradmill::job {
 namespace {
@@ -14,7 +17,9 @@ struct StageRegistry {
   std::mutex mutex;
   /// Starts with the stages of this layer.
   std::map<std::string, Stage> stages = {{kValidationStage, run_validation},
-                                         {kSelectionStage, run_selection}};
+                                         {kSelectionStage, run_selection},
+                                         {kMergeStage, run_merge},
+                                         {kSumStage, run_sum}};
 };
 
 StageRegistry& stage_registry() {
@@ -44,8 +49,12 @@ TaskInput stage_input(std::string name, std::string request, std::vector<Blob> a
           .stage = std::move(name)};
 }
 
-std::string run_stage(const TaskInput& input, int threads, const std::stop_token& stop) {
-  return find_stage(input.stage)({*input.weights.bytes, input.attachments, threads, stop});
+TaskResult run_stage(const TaskInput& input, int threads, const std::stop_token& stop) {
+  TaskResult result;
+  const auto emit = [&](Payload payload) { result.payloads.push_back(std::move(payload)); };
+  result.output = unhashed_blob(
+      find_stage(input.stage)({*input.weights.bytes, input.attachments, threads, stop, emit}));
+  return result;
 }
 
 }  // namespace gradmill::job

@@ -1,6 +1,7 @@
 // Stages: named pure functions from blobs to a blob, which run as tasks on any node.
 #pragma once
 
+#include <functional>
 #include <span>
 #include <stop_token>
 #include <string>
@@ -17,7 +18,12 @@ struct StageInput {
   std::span<const Blob> attachments;  ///< All have bytes.
   int threads = 1;                    ///< Must not affect the output.
   std::stop_token stop{};
+  /// Adds a payload to the task's result.
+  std::function<void(Payload)> emit = [](const Payload& /*unwanted*/) {};
 };
+
+/// Bounds the output of a stage, and each of its payloads.
+inline constexpr std::uint64_t kStageOutputBytesMax = std::uint64_t{4} << 30U;
 
 /// Returns the output of a task. It may throw Error(kCancelled) after a stop request. A cluster
 /// blames any other exception on the node, so a stage reports bad data in its output.
@@ -33,8 +39,8 @@ void register_stage(const std::string& name, Stage stage);
                                     std::vector<Blob> attachments);
 
 /// Runs the stage of a task whose blobs have bytes. Throws Error(kInvalidInput) if it is unknown.
-[[nodiscard]] std::string run_stage(const TaskInput& input,
-                                    int threads,
-                                    const std::stop_token& stop);
+[[nodiscard]] TaskResult run_stage(const TaskInput& input,
+                                   int threads,
+                                   const std::stop_token& stop);
 
 }  // namespace gradmill::job

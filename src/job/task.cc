@@ -29,6 +29,13 @@ std::string check_result(const Task& task, TaskState state, TaskResult& result) 
   if (!is_valid_curve(result.progress.curve) || !result.progress.log.is_valid()) {
     return "sent an invalid learning curve";
   }
+  const bool is_stage = task.input.operation == Operation::kStage;
+  if (!is_stage && task.input.slices > 0
+          ? result.payloads.size() != 1 ||
+                std::max<std::size_t>(1, result.payloads.front().slices.size()) != task.input.slices
+          : result.payloads.size() > (is_stage ? kPayloadsMax : 0)) {
+    return "sent the wrong number of payloads or slices";
+  }
   if (state != TaskState::kYielded) {
     return task.verify ? task.verify(result) : "";
   }

@@ -30,7 +30,7 @@ struct Task {
   TaskKey key;
   TaskInput input{};
   std::uint64_t rows = 1;              ///< The task's size, for speed estimates and query rates.
-  std::uint64_t output_bytes_max = 0;  ///< Bounds both its output and its checkpoints.
+  std::uint64_t output_bytes_max = 0;  ///< Bounds its output, each payload and its checkpoints.
   /// If set, completes a copy of `input` just before an attempt, for example with the rows of a
   /// batch. Called on any thread, without a lock, and possibly after the job has ended.
   std::function<void(TaskInput&, const BlobLoader&)> prepare{};
@@ -38,7 +38,13 @@ struct Task {
   /// valid. Called like `prepare`.
   std::function<std::string(const TaskResult&)> verify{};
   ItemRetry items{};  ///< Set if the task runs items in worker processes.
+  /// If set, the URL to which the executor writes the task's payload, which the job then never
+  /// sees.
+  std::string destination{};
 };
+
+/// The most payloads of a stage.
+inline constexpr std::size_t kPayloadsMax = 1'000'000;
 
 using TaskPtr = std::shared_ptr<const Task>;
 

@@ -1,6 +1,7 @@
 // Helpers for the bytes that tasks produce.
 #pragma once
 
+#include <algorithm>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -8,6 +9,7 @@
 #include "base/blob.h"
 #include "base/blob_cache.h"
 #include "base/error.h"
+#include "protocol/task.h"
 
 namespace gradmill::job {
 
@@ -25,6 +27,13 @@ namespace gradmill::job {
                 "a cached task result is corrupt; check the disk of the coordinator's --cache-dir");
   }
   return *output.bytes;
+}
+
+/// Returns the number of slices in which a round's results are averaged on the nodes, if they have
+/// `bytes` in total. Then no single link has to carry all of them.
+[[nodiscard]] constexpr std::uint32_t slice_count(std::uint64_t bytes) {
+  constexpr std::uint64_t kSliceBytes = std::uint64_t{2} << 20U;
+  return static_cast<std::uint32_t>(std::clamp<std::uint64_t>(bytes / kSliceBytes, 1, kSlicesMax));
 }
 
 }  // namespace gradmill::job

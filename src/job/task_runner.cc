@@ -7,6 +7,7 @@
 #include "base/mapped_file.h"
 #include "base/spilled_bytes.h"
 #include "base/stop.h"
+#include "job/rounds/sum_task.h"
 #include "job/stage.h"
 #include "job/task_output.h"
 #include "ml/crosses/cell_sums.h"
@@ -49,20 +50,52 @@ RunResult to_run_result(ml::FitResult fit) {
   return run;
 }
 
-std::string run_fit_round(const TaskInput& input,
-                          const PreparedShard& shard,
-                          const ml::FitControl& control) {
+/// Returns the attachments of a fit or a round, without the slices of its message.
+std::span<const Blob> own_attachments(const TaskInput& input) {
+  const std::size_t messages = std::max(1U, input.slices) - 1;
+  require_input(messages <= input.attachments.size(), "the task lacks slices of its message");
+  return std::span(input.attachments).first(input.attachments.size() - messages);
+}
+
+TaskResult run_fit_round(const TaskInput& input,
+                         const PreparedShard& shard,
+                         const ml::FitControl& control) {
   const std::shared_ptr<const ml::FitInRounds> rounds = input.learner->in_rounds();
-  require_input(rounds != nullptr, "the learner cannot train in rounds");
-  std::string output = rounds->run(
-      {shard, input.shard_index, *shard.memo, input.attachments}, *input.weights.bytes, control);
+  require_input(rounds != nullptr && (input.slices <= 1 || rounds->slicing() != nullptr),
+                "the learner cannot train in rounds");
+  const ml::ShardOfFit part = {shard, input.shard_index, *shard.memo, own_attachments(input)};
+  std::vector<std::string_view> messages = {*input.weights.bytes};
+  for (const Blob& slice : std::span(input.attachments).subspan(part.attachments.size())) {
+    messages.push_back(*slice.bytes);
+  }
+  std::vector<std::string> answers;
+  if (messages.size() > 1) {
+    answers = rounds->slicing()->run(part, messages, control);
+  } else {
+    answers.push_back(rounds->run(part, messages.front(), control));
+  }
   throw_if_stopped(control.stop);
-  return output;
+  if (input.slices == 0) {
+    return {.output = unhashed_blob(std::move(answers.front()))};
+  }
+  return {.output = unhashed_blob(""), .payloads = {pack_payload(std::move(answers))}};
+}
+
+/// Turns the delta of an explicit round into a payload, if the task asks for that.
+RunResult with_sliced_delta(RunResult run, std::uint32_t slices) {
+  if (Blob& delta = run.result.output; slices > 0 && delta.bytes != nullptr) {
+    Payload& payload =
+        run.result.payloads.emplace_back(Payload{std::exchange(delta, unhashed_blob(""))});
+    for (const std::uint64_t size : delta_slice_sizes(payload.blob.ref.bytes, slices)) {
+      payload.slices.push_back({{}, size});
+    }
+  }
+  return run;
 }
 
 std::span<const Blob> cell_sums_of(const TaskInput& input) {
   const bool has_any = input.learner != nullptr && input.learner->cross_inputs() > 0;
-  return std::span(input.attachments).first(has_any ? input.attachments.size() : 0);
+  return has_any ? own_attachments(input) : std::span<const Blob>();
 }
 
 std::uint64_t memo_bytes_of(const TaskInput& input, std::uint64_t rows) {
@@ -72,9 +105,9 @@ std::uint64_t memo_bytes_of(const TaskInput& input, std::uint64_t rows) {
   return rounds == nullptr ? 0 : rounds->memo_bytes(rows, input.shard_index);
 }
 
-std::string run_inference(const TaskInput& input,
-                          const TaskResources& resources,
-                          const std::stop_token& stop) {
+TaskResult run_inference(const TaskInput& input,
+                         const TaskResources& resources,
+                         const std::stop_token& stop) {
   require_input(input.batch.has_value(), "the prediction task has no rows");
   const bool is_training = input.embeds_for_training;
   const ImageFit fit = is_training ? ImageFit::kWhole : ImageFit::kAsModel;
@@ -86,12 +119,12 @@ std::string run_inference(const TaskInput& input,
   if (is_training) {
     throw_if_out_of_memory(find_worker_fault(predictions.view(loaded->layout())));
   }
-  return packed(predictions);
+  return {.output = unhashed_blob(packed(predictions))};
 }
 
-RunResult run_unless_cancelled(const std::function<std::string()>& compute) {
+RunResult run_unless_cancelled(const std::function<TaskResult()>& compute) {
   try {
-    return {.result = {.output = unhashed_blob(compute())}};
+    return {.result = compute()};
   } catch (const Error& error) {
     if (error.code() != ErrorCode::kCancelled) {
       throw;
@@ -184,8 +217,10 @@ RunResult TaskRunner::run(TaskKey key,
   require_input(input.rule->members == 0 && weights.size() == ml::weight_bytes(*input.rule),
                 "the weights do not match the topology");
   const auto& samples = *static_cast<const ml::Samples*>(shard->rows.get());
-  return to_run_result(trainer_.train(
-      *input.rule, samples, weights, {key.step, input.rounds, key.index}, control.stop));
+  return with_sliced_delta(
+      to_run_result(trainer_.train(
+          *input.rule, samples, weights, {key.step, input.rounds, key.index}, control.stop)),
+      input.slices);
 }
 
 }  // namespace gradmill::job

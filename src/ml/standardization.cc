@@ -1,10 +1,9 @@
 #include "ml/standardization.h"
 
 #include <algorithm>
+#include <cmath>
 #include <cstddef>
 #include <variant>
-
-#include <Eigen/Core>
 
 #include "base/check.h"
 
@@ -16,42 +15,50 @@ constexpr std::size_t kByteValues = 256;
 }  // namespace
 
 Standardization standardization_of(std::span<const Shard> shards) {
-  return standardization_of(shards.size(),
-                            [&](std::size_t n) -> const Shard& { return shards[n]; });
+  std::vector<double> mean;
+  double rows = 0;
+  for (const Shard& shard : shards) {
+    add_column_sums(shard, {}, mean);
+    rows += shard.rows;
+  }
+  GRADMILL_CHECK(rows > 0);
+  for (double& value : mean) {
+    value /= rows;
+  }
+  std::vector<double> squares;
+  for (const Shard& shard : shards) {
+    add_column_sums(shard, mean, squares);
+  }
+  return standardization_from(std::move(mean), squares, rows);
 }
 
-Standardization standardization_of(std::size_t count,
-                                   const std::function<const Shard&(std::size_t)>& load) {
-  GRADMILL_CHECK(count > 0);
-  const Shard& first = load(0);
-  const std::size_t features = first.features;
-  const std::size_t target_count = first.target_count;
-  const auto mean_of = [&](const auto& term) {
-    Eigen::ArrayXd x = Eigen::ArrayXd::Zero(static_cast<Eigen::Index>(features + target_count));
-    Eigen::ArrayXd sum = x;
-    double rows = 0;
-    for (std::size_t n = 0; n < count; ++n) {
-      const Shard& shard = load(n);
-      GRADMILL_CHECK(shard.features == features && shard.target_count == target_count);
-      rows += shard.rows;
-      for (std::size_t row = 0; row < shard.rows; ++row) {
-        for (std::size_t k = 0; k < features; ++k) {
-          x[static_cast<Eigen::Index>(k)] = shard.value(row, k);
-        }
-        for (std::size_t k = 0; k < target_count; ++k) {
-          x[static_cast<Eigen::Index>(features + k)] = shard.targets[row * target_count + k];
-        }
-        sum += term(x);
-      }
-    }
-    GRADMILL_CHECK(rows > 0);
-    return Eigen::ArrayXd(sum / rows);
+void add_column_sums(const Shard& shard, std::span<const double> mean, std::vector<double>& sums) {
+  const std::size_t columns = std::size_t{shard.features} + shard.target_count;
+  sums.resize(sums.empty() ? columns : sums.size());
+  GRADMILL_CHECK(sums.size() == columns && (mean.empty() || mean.size() == columns));
+  const auto add = [&](std::size_t column, double value) {
+    sums[column] += mean.empty() ? value : (value - mean[column]) * (value - mean[column]);
   };
-  const Eigen::ArrayXd mean = mean_of([](const auto& x) -> const auto& { return x; });
-  Eigen::ArrayXd deviation = mean_of([&](const auto& x) { return (x - mean).square(); }).sqrt();
-  // Do not scale a column that is constant or whose variance overflows.
-  deviation = (deviation > 0 && deviation.isFinite()).select(deviation, 1);
-  return {{mean.begin(), mean.end()}, {deviation.begin(), deviation.end()}};
+  for (std::size_t row = 0; row < shard.rows; ++row) {
+    for (std::size_t k = 0; k < shard.features; ++k) {
+      add(k, shard.value(row, k));
+    }
+    for (std::size_t k = 0; k < shard.target_count; ++k) {
+      add(shard.features + k, shard.targets[row * shard.target_count + k]);
+    }
+  }
+}
+
+Standardization standardization_from(std::vector<double> mean,
+                                     std::span<const double> squares,
+                                     double rows) {
+  Standardization result = {std::move(mean), {}};
+  for (const double sum : squares) {
+    // Do not scale a column that is constant or whose variance overflows.
+    const double deviation = std::sqrt(sum / rows);
+    result.deviation.push_back(deviation > 0 && std::isfinite(deviation) ? deviation : 1);
+  }
+  return result;
 }
 
 bool changes_features(const Standardization& stats, std::size_t features) {

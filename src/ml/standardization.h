@@ -24,9 +24,14 @@ struct Standardization {
 /// Computes the mean and population standard deviation of each column over all shards, in two
 /// passes. A constant column gets a deviation of 1. There must be at least one row.
 [[nodiscard]] Standardization standardization_of(std::span<const Shard> shards);
-/// The same for `count` shards. A shard from `load` must stay valid only until the next call.
-[[nodiscard]] Standardization standardization_of(
-    std::size_t count, const std::function<const Shard&(std::size_t)>& load);
+/// The passes of standardization_of(), for shards that are apart. Adds each row to `sums`, which
+/// may be empty at first: its values or, if `mean` is not empty, their squared distances from that.
+void add_column_sums(const Shard& shard, std::span<const double> mean, std::vector<double>& sums);
+
+/// Returns the result for `rows` rows with this `mean`, and these sums of squared distances.
+[[nodiscard]] Standardization standardization_from(std::vector<double> mean,
+                                                   std::span<const double> squares,
+                                                   double rows);
 
 /// Returns whether standardising with `stats` changes any of the first `features` columns. A
 /// non-empty standardisation may leave the features unchanged and scale only the regression

@@ -9,10 +9,12 @@ gradmill_sources(gradmill_pipeline_training
           read/image_set.cc read/item_set.cc split/manifest.cc stored_prediction.cc submission.cc)
 gradmill_sources(gradmill_pipeline_partitions
   SOURCES embed/item_embedding.cc encode/join.cc encode/partition_encoding.cc encode/repeated_rows.cc profile/partition_profile.cc profile/profile.cc profile/sample.cc
-          split/partition.cc split/split.cc split/stage_runner.cc vision/cnn_job.cc vision/cnn_recipe.cc
+          encode/shard_stages.cc split/file_survey.cc split/partition.cc split/split.cc split/stage_runner.cc
+          split/text_records.cc split/text_scan.cc vision/cnn_job.cc vision/cnn_recipe.cc
           vision/image_decoding.cc workflow/cross_stages.cc workflow/partitioned_prediction.cc workflow/table_workflow.cc)
 gradmill_sources(gradmill_pipeline_prediction
   SOURCES evaluate/bootstrap.cc evaluate/comparison.cc evaluate/evaluation.cc evaluate/promotion.cc evaluate/report.cc
+          predict/bucket_output.cc
           predict/class_decision.cc predict/output_columns.cc predict/prediction_input.cc predict/prediction_json.cc
           predict/prediction_writer.cc predict/row_details.cc predict/stored_output.cc prediction_job.cc)
 gradmill_sources(gradmill_pipeline_exchange

@@ -19,20 +19,21 @@ namespace {
 
 class DataPreparer final : public job::Preparer {
  public:
-  DataPreparer(EmbeddingCacheOptions cache, BlobSink store)
-      : cache_(std::move(cache)), store_(std::move(store)) {}
+  DataPreparer(EmbeddingCacheOptions cache, BlobSink store, std::shared_ptr<Buckets> buckets)
+      : cache_(std::move(cache)), store_(std::move(store)), buckets_(std::move(buckets)) {}
 
   job::WorkflowStep advance(const JobSpecification& specification,
                             const job::DurableState& state,
                             const BlobLoader& load,
                             const std::stop_token& stop) override {
-    return JobStageRunner::replay(state, load, stop, [&](JobStageRunner& runner) {
+    return JobStageRunner::replay(state, load, buckets_.get(), stop, [&](JobStageRunner& runner) {
       if (const PredictionPlan* const prediction = specification.prediction()) {
         predict_partitions(*prediction, runner, runner.step());
         return;
       }
       const SourcePlan& plan = *specification.source();
-      const Manifest manifest = Manifest::decode(*runner.load(plan.manifest).bytes);
+      Manifest manifest = Manifest::decode(*runner.load(plan.manifest).bytes);
+      add_objects(manifest, runner);
       TrainingOptions options = parse_training_options(plan.options);
       options.feature_bytes_max = manifest.limits.feature_bytes;
       options.stop = stop;
@@ -57,20 +58,18 @@ class DataPreparer final : public job::Preparer {
           {manifest, options, files, plan.backbone_info.embedding, plan.backbone}, runner);
       ItemEmbeddings embeddings = embed_items(
           plan, [&] { return table_texts(encoded); }, cache_, runner);
-      return make_text_training_job(std::move(encoded), options, std::move(embeddings));
+      return make_text_training_job(
+          std::move(encoded), options, std::move(embeddings), runner.loader());
     }
-    const auto encode = [&] {
-      // The stages of a small table take less time than sending them to nodes would.
-      LocalStageRunner here(1, options.stop, runner.loader());
-      const auto has_many_ranges = [&](const std::vector<std::string>& paths) {
-        return has_ranges(paths, manifest, kPartitionsOfLargeTable, runner.loader());
-      };
-      const bool is_large =
-          has_many_ranges(manifest.files.training) || has_many_ranges(manifest.files.validation);
-      return encode_table({manifest, options, files},
-                          is_large ? static_cast<StageRunner&>(runner) : here);
+    // The stages of a small table take less time than sending them to nodes would.
+    LocalStageRunner here(1, options.stop, runner.loader());
+    const auto has_many_ranges = [&](const std::vector<std::string>& paths) {
+      return has_ranges(paths, manifest, kPartitionsOfLargeTable, runner.loader());
     };
-    return make_table_job(encode(), options);
+    const bool is_large =
+        has_many_ranges(manifest.files.training) || has_many_ranges(manifest.files.validation);
+    return make_table_job({manifest, options, files},
+                          is_large ? static_cast<StageRunner&>(runner) : here);
   }
 
   [[nodiscard]] TrainingJob prepare_images(const SourcePlan& plan,
@@ -96,7 +95,8 @@ class DataPreparer final : public job::Preparer {
     planned.specification.training().table.schema =
         planned.blobs.emplace_back(make_blob(table::encode_schema(planned.schema))).ref;
     const BlobLoader load = loader_of(planned.blobs);
-    job::Successor successor = {define_planned_job(std::move(planned.specification), load)};
+    job::Successor successor = {
+        define_planned_job(std::move(planned.specification), load, planned.stored_rows)};
     for (const Blob& blob : planned.blobs) {
       throw_if_stopped(stop);
       successor.pins.push_back(store_(blob));
@@ -109,13 +109,16 @@ class DataPreparer final : public job::Preparer {
 
   const EmbeddingCacheOptions cache_;
   const BlobSink store_;
+  const std::shared_ptr<Buckets> buckets_;
 };
 
 }  // namespace
 
-std::shared_ptr<job::Preparer> make_preparer(EmbeddingCacheOptions cache, BlobSink store) {
+std::shared_ptr<job::Preparer> make_preparer(EmbeddingCacheOptions cache,
+                                             BlobSink store,
+                                             std::shared_ptr<Buckets> buckets) {
   register_data_stages();
-  return std::make_shared<DataPreparer>(std::move(cache), std::move(store));
+  return std::make_shared<DataPreparer>(std::move(cache), std::move(store), std::move(buckets));
 }
 
 void check_source(const JobSpecification& specification, const BlobLoader& load) {
@@ -140,11 +143,26 @@ void check_source(const JobSpecification& specification, const BlobLoader& load)
   }
 }
 
-job::Definition define_planned_job(JobSpecification specification, const BlobLoader& load) {
+BucketUse bucket_use(const JobSpecification& specification, const BlobLoader& load) {
+  PredictionSource source;
+  if (const PredictionPlan* const plan = specification.prediction();
+      plan != nullptr && plan->source) {
+    source = PredictionSource::decode(*load(*plan->source).bytes);
+  } else if (specification.source() != nullptr) {
+    source.input = Manifest::decode(*load(specification.source()->manifest).bytes);
+  }
+  return {source.input.sources, source.destination};
+}
+
+job::Definition define_planned_job(JobSpecification specification,
+                                   const BlobLoader& load,
+                                   const std::map<BlobRef, std::uint64_t>& known_rows) {
   job::Definition definition = {std::make_shared<const JobSpecification>(std::move(specification)),
                                 {}};
   for (const BlobRef& shard : definition.specification->shards) {
-    definition.shard_rows.push_back(formats::view_shard(*load(shard).bytes).rows);
+    definition.shard_rows.push_back(known_rows.contains(shard)
+                                        ? known_rows.at(shard)
+                                        : formats::view_shard(*load(shard).bytes).rows);
   }
   return definition;
 }

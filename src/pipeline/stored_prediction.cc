@@ -10,18 +10,19 @@ namespace {
 
 /// Estimates the uncompressed size of stored files from their names, so that they need not be read.
 /// Returns nullopt if one cannot be split into partitions.
-std::optional<std::uint64_t> splittable_bytes(const Manifest& input) {
+std::optional<std::uint64_t> splittable_bytes(const std::vector<std::string>& paths,
+                                              const FileContents& contents) {
   constexpr std::uint64_t kTypicalCompression = 4;
   std::uint64_t bytes = 0;
-  for (const auto& [path, content] : input.contents) {
-    const std::string name = parse_store_path(path).name;
+  for (const std::string& path : paths) {
+    const std::string name = is_s3_url(path) ? path : parse_store_path(path).name;
     const std::string plain = name.ends_with(".gz") ? table::uncompressed_name(name) : name;
     const bool is_parquet = table::is_parquet_path(name);
     if (!is_parquet && !plain.ends_with(".csv") && !plain.ends_with(".tsv") &&
         !plain.ends_with(".txt")) {
       return std::nullopt;
     }
-    for (const FileExtent& extent : content) {
+    for (const FileExtent& extent : contents.at(path)) {
       bytes += extent.bytes * (is_parquet || plain != name ? kTypicalCompression : 1);
     }
   }
@@ -34,37 +35,72 @@ std::optional<PredictionJob> make_stored_prediction_job(StoredPrediction request
                                                         const PredictionPlan& plan,
                                                         const Resolvers& resolvers) {
   const StoredOutput& output = request.output;
-  const std::optional<OutputFormat> format = format_of_file(output.name);
-  if (!request.path.starts_with(kStoreScheme) || plan.model.backbone || plan.batch_rows > 0 ||
-      (format != OutputFormat::kCsv && format != OutputFormat::kParquet)) {
+  const std::optional<OutputFormat> format = format_of_output(output.name);
+  const bool reads_bucket = is_s3_url(request.path);
+  if ((!reads_bucket && !request.path.starts_with(kStoreScheme)) || plan.model.backbone ||
+      plan.batch_rows > 0 || (format != OutputFormat::kCsv && format != OutputFormat::kParquet)) {
     return std::nullopt;
   }
-  const std::map<std::string, StoredFile> files = open_stored_path(request.path, resolvers);
+  std::map<std::string, StoredFile> files;
+  std::map<std::string, ObjectVersion> objects;
   FileContents contents;
-  for (const auto& [path, file] : files) {
-    contents[path] = file.content;
+  if (reads_bucket) {
+    for (ObjectVersion& object : open_bucket_path(request.path, resolvers)) {
+      contents[object.url];
+      objects[object.url] = std::move(object);
+    }
+  } else {
+    for (const auto& [path, file] : files = open_stored_path(request.path, resolvers)) {
+      contents[path] = file.content;
+    }
   }
-  PredictionSource source = {{},
-                             request.reading,
-                             request.keep,
-                             output.top,
-                             output.interval,
-                             format == OutputFormat::kParquet,
-                             Threshold::parse(output.threshold, plan.model)};
-  std::vector<FileRef> inputs;
-  for (const std::string& path : table::list_table_files(request.path, BlobFiles(contents))) {
-    source.input.files.training.push_back(path);
-    source.input.contents[path] = contents.at(path);
-    inputs.push_back(files.at(path).version);
-  }
-  const std::optional<std::uint64_t> bytes = splittable_bytes(source.input);
-  if (!bytes || (!request.allows_small_input &&
-                 *bytes < kPartitionsOfLargeTable * source.input.partition_bytes)) {
+  const std::vector<std::string> paths = table::list_table_files(request.path, BlobFiles(contents));
+  const std::optional<std::uint64_t> bytes = splittable_bytes(paths, contents);
+  const bool writes_bucket = is_s3_url(output.name);
+  if (!bytes || (!request.allows_small_input && !reads_bucket && !writes_bucket &&
+                 paths.size() <= kFilesOfLargeTable &&
+                 *bytes < kPartitionsOfLargeTable * default_partition_bytes())) {
     return std::nullopt;
+  }
+  const bool follows_input = writes_bucket && !format_of_file(without_final_slash(output.name));
+  PredictionSource source = {
+      {.files = {paths, {}, {}}},
+      request.reading,
+      request.keep,
+      output.top,
+      output.interval,
+      follows_input ? table::is_parquet_path(reads_bucket ? paths.front()
+                                                          : files.at(paths.front()).version.name)
+                    : format == OutputFormat::kParquet,
+      Threshold::parse(output.threshold, plan.model),
+      writes_bucket ? output.name : ""};
+  std::vector<FileRef> inputs;
+  for (const std::string& path : paths) {
+    if (reads_bucket) {
+      source.input.objects.push_back(objects.at(path));
+      source.input.sources = {request.path};
+    } else {
+      source.input.contents[path] = contents.at(path);
+      inputs.push_back(files.at(path).version);
+    }
   }
   PredictionJob job = make_partitioned_prediction_job(source, plan);
   job.inputs = std::move(inputs);
   return job;
+}
+
+std::pair<PredictionFile, std::uint64_t> predict_between_buckets(
+    const PredictionJob& job,
+    const Blob& model,
+    Buckets& buckets,
+    const model::PredictOptions& options) {
+  std::vector<Blob> blobs = job.blobs;
+  blobs.push_back(model);
+  LocalStageRunner runner(options.threads, options.stop, loader_of(blobs), &buckets);
+  job::WorkflowStep step;
+  predict_partitions(*job.specification.prediction(), runner, step);
+  return {PredictionFile::decode(*step.commit.outputs.at(job::kFileOutput).bytes),
+          step.commit.summary.rows};
 }
 
 }  // namespace gradmill::pipeline

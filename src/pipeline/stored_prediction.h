@@ -20,10 +20,19 @@ struct StoredPrediction {
 };
 
 /// Returns the job in which the nodes read the input and write the output. Returns nullopt unless
-/// both are stored CSV or Parquet files, the input is large, and the plan has neither a backbone
-/// nor a batch size. Throws Error(kInvalidInput), and the errors of `resolvers`.
+/// both are CSV or Parquet files in the store or a bucket, stored input is large, and the plan has
+/// neither a backbone nor a batch size. Output in a bucket has the format of the input, unless its
+/// prefix has an extension. Throws Error(kInvalidInput), and the errors of `resolvers`.
 [[nodiscard]] std::optional<PredictionJob> make_stored_prediction_job(StoredPrediction request,
                                                                       const PredictionPlan& plan,
                                                                       const Resolvers& resolvers);
+
+/// Runs such a job, whose input and output are in `buckets`, in this process. `model` is its model
+/// file. Returns the result and the number of rows.
+[[nodiscard]] std::pair<PredictionFile, std::uint64_t> predict_between_buckets(
+    const PredictionJob& job,
+    const Blob& model,
+    Buckets& buckets,
+    const model::PredictOptions& options);
 
 }  // namespace gradmill::pipeline

@@ -21,6 +21,31 @@
 namespace gradmill::pipeline {
 namespace {
 
+/// Passes each call to the file system of its path.
+class AnyFiles final : public table::FileSystem {
+ public:
+  explicit AnyFiles(FileSystemOf files_of) : of_(std::move(files_of)) {}
+
+  [[nodiscard]] bool is_directory(const std::string& path) const override {
+    return of_(path).is_directory(path);
+  }
+  [[nodiscard]] bool is_regular_file(const std::string& path) const override {
+    return of_(path).is_regular_file(path);
+  }
+  [[nodiscard]] std::vector<std::string> list(const std::string& path) const override {
+    return of_(path).list(path);
+  }
+  [[nodiscard]] std::vector<std::string> list_recursively(const std::string& path) const override {
+    return of_(path).list_recursively(path);
+  }
+  [[nodiscard]] table::ByteInput open(const std::string& path) const override {
+    return of_(path).open(path);
+  }
+
+ private:
+  FileSystemOf of_;
+};
+
 /// Holds the intermediate state of create_training_job().
 class JobCreator {
  public:
@@ -51,10 +76,12 @@ class JobCreator {
     manifest_.files = find_data_files(paths, files_of);
     require_table_options();
     resolvers_.check_files(manifest_.files);
-    if (stored_.empty()) {
+    if (stored_.empty() && (objects_.empty() || !resolvers_.stored_file)) {
       // A job with a backbone encodes the rows itself, and embeds their texts.
-      return options_.backbone.empty() ? make_table_job(encode_local_files(), options_)
-                                       : (*this)(read_data_set(manifest_.files, options_.reading));
+      const AnyFiles files(files_of);
+      return options_.backbone.empty()
+                 ? make_job_here(files)
+                 : (*this)(read_data_set(manifest_.files, options_.reading, files));
     }
     add_files(manifest_.files.training, files_of);
     add_files(manifest_.files.validation, files_of);
@@ -67,7 +94,8 @@ class JobCreator {
   TrainingJob operator()(DataSet data) {
     require_table_options();
     if (options_.backbone.empty()) {
-      return make_table_job(encode_parsed_tables(std::move(data)), options_);
+      add_parsed_tables(std::move(data), std::bind_front(&StageRunner::keep, &runner_), manifest_);
+      return make_table_job({manifest_, options_, table::local_files()}, runner_);
     }
     add_backbone(resolvers_.backbone(options_.backbone), InputKind::kText);
     if (resolvers_.stored_file && !options_.columns.ignored.empty()) {
@@ -104,6 +132,12 @@ class JobCreator {
     std::erase_if(local, [&](const Item& image) { return stored_.contains(image.name); });
     const PackedItems packed = pack_items(local);
     job_.deferred_blobs = packed.load;
+    if (!objects_.empty()) {  // They can be read only while this object exists.
+      for (const BlobRef& chunk : packed.chunks) {
+        add_blob(share_or_spill(std::string(*packed.load(chunk).bytes)));
+      }
+      job_.deferred_blobs = loader_of({});
+    }
     auto next_local = packed.contents.begin();
     for (const Item& image : all) {
       manifest_.images.push_back(
@@ -130,12 +164,12 @@ class JobCreator {
     return resolvers_.stored_file && path.starts_with(kStoreScheme);
   }
 
-  /// Calls open_if_stored() for each path. This object must outlive the result.
+  /// Opens each path that is not local. This object must outlive the result.
   FileSystemOf open_paths(DataPaths& paths) {
     for (std::string& path : paths.training) {
-      open_if_stored(path);
+      is_s3_url(path) ? open_objects(path) : open_if_stored(path);
     }
-    open_if_stored(paths.validation);
+    is_s3_url(paths.validation) ? open_objects(paths.validation) : open_if_stored(paths.validation);
     const auto load = [this](const BlobRef& ref) {
       if (last_chunk_.ref != ref) {
         last_chunk_ = resolvers_.stored_blob(ref);
@@ -143,10 +177,23 @@ class JobCreator {
       return last_chunk_;
     };
     const auto stored = std::make_shared<BlobFiles>(stored_, load, resolvers_.limits.table_bytes);
-    return [this, stored](const std::string& path) -> const table::FileSystem& {
-      return is_stored(path) ? static_cast<const table::FileSystem&>(*stored)
-                             : table::local_files();
+    const auto objects = std::make_shared<BlobFiles>(
+        object_contents_, runner_.loader(), resolvers_.limits.table_bytes);
+    return [this, stored, objects](const std::string& path) -> const table::FileSystem& {
+      const table::FileSystem* const files = is_s3_url(path)   ? objects.get()
+                                             : is_stored(path) ? stored.get()
+                                                               : &table::local_files();
+      return *files;
     };
+  }
+
+  /// Pins the versions of the objects at a URL, and makes it canonical.
+  void open_objects(std::string& path) {
+    for (ObjectVersion& object : open_bucket_path(path, resolvers_, options_.stop)) {
+      object_contents_[object.url] = runner_.add_object(object);
+      objects_[object.url] = std::move(object);
+    }
+    manifest_.sources.push_back(path);
   }
 
   /// Pins the versions of the files at a stored path, and makes the path canonical.
@@ -182,25 +229,23 @@ class JobCreator {
   }
 
   [[nodiscard]] LocalStageRunner local_runner() const {
-    return {resolvers_.threads > 0 ? resolvers_.threads : usable_processors(), options_.stop};
+    return {resolvers_.threads > 0 ? resolvers_.threads : usable_processors(),
+            options_.stop,
+            loader_of({}),
+            resolvers_.buckets.get()};
   }
 
-  [[nodiscard]] EncodedTable encode_parsed_tables(DataSet data) {
-    LocalStageRunner runner = local_runner();
-    add_parsed_tables(std::move(data), std::bind_front(&StageRunner::keep, &runner), manifest_);
-    return encode_table({manifest_, options_, table::local_files()}, runner);
-  }
-
-  [[nodiscard]] EncodedTable encode_local_files() {
-    LocalStageRunner runner = local_runner();
+  [[nodiscard]] TrainingJob make_job_here(const table::FileSystem& files) {
     for (const auto* const paths : {&manifest_.files.training, &manifest_.files.validation}) {
       for (const std::string& path : *paths) {
-        if (path != "-" && table::local_files().is_regular_file(path)) {
-          manifest_.contents[path] = runner.add_file(path);
+        if (objects_.contains(path)) {
+          manifest_.contents[path] = object_contents_.at(path);
+        } else if (path != "-" && table::local_files().is_regular_file(path)) {
+          manifest_.contents[path] = runner_.add_file(path);
         }
       }
     }
-    return encode_table({manifest_, options_, table::local_files()}, runner);
+    return make_table_job({manifest_, options_, files}, runner_);
   }
 
   BlobRef add_blob(const SharedBytes& bytes) {
@@ -208,6 +253,12 @@ class JobCreator {
   }
 
   void add_file(const std::string& path) {
+    if (is_s3_url(path)) {
+      if (auto object = objects_.extract(path)) {
+        manifest_.objects.push_back(std::move(object.mapped()));
+      }
+      return;
+    }
     if (manifest_.contents.contains(path)) {
       return;
     }
@@ -325,7 +376,10 @@ class JobCreator {
   const Resolvers& resolvers_;
   FileContents stored_;                      // All stored files at the input's paths.
   std::map<std::string, FileRef> versions_;  // Of these files.
-  Blob last_chunk_;                          // Consecutive small files share a chunk.
+  LocalStageRunner runner_ = local_runner();
+  std::map<std::string, ObjectVersion> objects_;  // Those that are not in the manifest yet.
+  FileContents object_contents_;                  // Of all objects at the input's URLs.
+  Blob last_chunk_;                               // Consecutive small files share a chunk.
   SourcePlan plan_ = {.options = options_.values};
   Manifest manifest_;
   TrainingJob job_;
@@ -343,6 +397,15 @@ std::optional<table::Schema> describe_image_folders(DataPaths paths,
                                                     const TrainingOptions& options,
                                                     const Resolvers& resolvers) {
   return JobCreator(options, resolvers).describe(std::move(paths));
+}
+
+std::vector<ObjectVersion> open_bucket_path(std::string& path,
+                                            const Resolvers& resolvers,
+                                            const std::stop_token& stop) {
+  require_input(resolvers.buckets != nullptr, "s3:// URLs are not supported here");
+  std::vector<ObjectVersion> objects = list_objects(*resolvers.buckets, path, stop);
+  path = without_final_slash(path);
+  return objects;
 }
 
 std::map<std::string, StoredFile> open_stored_path(std::string& path, const Resolvers& resolvers) {

@@ -33,6 +33,8 @@ struct Resolvers {
   std::function<std::vector<StoredFile>(const std::string& prefix)> stored_directory{};
   /// Reads a chunk of a stored file, or the file of a registered backbone.
   BlobLoader stored_blob{};
+  /// Reads `s3://` paths, with the access of whoever runs the job. Null if that is not possible.
+  std::shared_ptr<Buckets> buckets{};
   std::function<Backbone(const std::string&)> backbone = [](const std::string& source) {
     return local_backbone(source, {});
   };
@@ -61,6 +63,11 @@ struct Resolvers {
 [[nodiscard]] std::optional<table::Schema> describe_image_folders(DataPaths paths,
                                                                   const TrainingOptions& options,
                                                                   const Resolvers& resolvers = {});
+
+/// Returns the objects at an `s3://` path, and removes its final slash. Throws like list_objects().
+[[nodiscard]] std::vector<ObjectVersion> open_bucket_path(std::string& path,
+                                                          const Resolvers& resolvers,
+                                                          const std::stop_token& stop = {});
 
 /// Returns the files at a `store:` path by their paths, and makes `path` canonical. Throws
 /// Error(kNotFound) if there are none.

@@ -97,8 +97,8 @@ void check_shards(const RoundsPlan& plan, const std::vector<BlobRef>& shards) {
 
 void check_shards(const SourcePlan& /*plan*/, const std::vector<BlobRef>& /*shards*/) {}
 
-void check_shards(const PredictionPlan& /*plan*/, const std::vector<BlobRef>& shards) {
-  require_input(!shards.empty() && shards.size() <= kShardsMax,
+void check_shards(const PredictionPlan& plan, const std::vector<BlobRef>& shards) {
+  require_input((plan.source || !shards.empty()) && shards.size() <= kShardsMax,
                 fmt::format("a prediction job must have 1 to {} shards", kShardsMax));
 }
 

@@ -11,10 +11,12 @@
 #include <vector>
 
 #include "base/blob.h"
+#include "base/signed_request.h"
 #include "base/time.h"
 #include "ml/ensemble/fit_progress.h"
 #include "ml/learner.h"
 #include "ml/training_config.h"
+#include "protocol/payload.h"
 #include "protocol/prediction.h"
 
 namespace gradmill {
@@ -48,6 +50,9 @@ enum class Operation {
   kStage,       ///< Runs a named function of `weights` and the attachments; see job/stage.h.
 };
 
+/// The most TaskInput::slices.
+inline constexpr std::uint32_t kSlicesMax = 16;
+
 /// The input of a task. Together with the task's key, it determines the output. A blob without
 /// bytes is fetched by its digest when it is needed. Cheap to copy.
 struct TaskInput {
@@ -69,6 +74,9 @@ struct TaskInput {
   bool embeds_for_training = false;
   std::uint32_t fold = 0;         ///< For kFit and kFitRound: the ml::FitSpec::fold.
   std::uint32_t shard_index = 0;  ///< For kFitRound.
+  /// For kTrainShard and kFitRound: if positive, the result is a payload with this many parts. A
+  /// fit's message has as many; all but the first are the last attachments.
+  std::uint32_t slices = 0;
 
   [[nodiscard]] bool is_inference() const {
     return operation == Operation::kPredict || operation == Operation::kEmbed;
@@ -90,6 +98,7 @@ struct TaskRequest {
   Digest job_digest{};  ///< Keys the draws of the simulated load.
   LoadRule load_rule = LoadRule::kDelay;
   TaskInput input{};
+  bool stores_payloads = false;  ///< The node may be asked to upload them, so it sets Payload::md5.
 };
 
 /// The state of an attempt on a node; see thrift/node.thrift.
@@ -119,6 +128,7 @@ struct TaskResult {
   double compute_seconds = 0;
   double delay_seconds = 0;    ///< Caused by simulated load.
   ml::FitProgress progress{};  ///< Fits only.
+  std::vector<Payload> payloads{};
 };
 
 /// A node's response about an attempt.
@@ -133,6 +143,28 @@ struct TaskResponse {
   std::uint64_t output_checksum = 0;  ///< The checksum of an inline output.
   std::string message{};              ///< For kFailed: the reason.
   bool too_large = false;  ///< For kFailed: the node is healthy, but too small for this job.
+};
+
+/// A blob that a node gets from an object store, or puts there.
+struct PresignedBlob {
+  BlobRef ref;
+  SignedRequest request;
+  bool is_object_range = false;  ///< See object_range(). Its ETag protects it instead of a digest.
+};
+
+/// Asks a node to download inputs into its cache, or to upload payloads of an attempt.
+struct TransferRequest {
+  TaskId task{};
+  bool is_upload = false;
+  std::vector<PresignedBlob> blobs{};  ///< If empty, asks about the connection's last transfer.
+};
+
+/// The most blobs in a TransferRequest.
+inline constexpr std::size_t kTransferBlobsMax = 256;
+
+struct TransferResponse {
+  bool has_ended = false;
+  std::string failure{};  ///< Why the object store could not be used, or empty.
 };
 
 /// A fencing token. Nodes reject requests from earlier epochs of their cluster.

@@ -1,6 +1,7 @@
 #include "wire/file_convert.h"
 
 #include "base/error.h"
+#include "wire/wire_convert.h"
 
 namespace gradmill::wire {
 
@@ -37,6 +38,19 @@ std::vector<gradmill::FileRef> file_refs_from(const std::vector<FileRef>& files)
     converted.push_back(file_ref_from(file));
   }
   return converted;
+}
+
+ObjectVersion to_wire(const gradmill::ObjectVersion& object) {
+  ObjectVersion to;
+  to.url = object.url;
+  to.bytes = static_cast<std::int64_t>(object.bytes);
+  to.etag = object.etag;
+  return to;
+}
+
+gradmill::ObjectVersion object_from(const ObjectVersion& object) {
+  return {
+      object.url, unsigned_from<std::uint64_t>(object.bytes, "the size of an object"), object.etag};
 }
 
 }  // namespace gradmill::wire

@@ -1,12 +1,18 @@
 #include "wire/task_convert.h"
 
+#include <algorithm>
 #include <cmath>
+#include <iterator>
 #include <memory>
 #include <utility>
 
 #include <fmt/format.h>
 
+#include "base/binary_codec.h"
+#include "base/buckets.h"
+#include "base/checksum.h"
 #include "base/json_codec.h"
+#include "base/plain_text.h"
 #include "wire/prediction_convert.h"
 #include "wire/wire_convert.h"
 
@@ -80,6 +86,34 @@ ml::FitProgress progress_from(const TaskResponse& response) {
   progress.log.epoch_seconds = response.training_log.epoch_seconds;
   require_input(progress.log.is_valid(), "the training log is out of range");
   return progress;
+}
+
+std::int64_t checksum_of(const std::vector<gradmill::Payload>& payloads) {
+  return static_cast<std::int64_t>(checksum(encode_binary(payloads)));
+}
+
+Payload payload_to_wire(const gradmill::Payload& payload, bool is_inline) {
+  Payload to;
+  to.blob = to_wire(payload.blob.ref);
+  for (const gradmill::BlobRef& slice : payload.slices) {
+    to.slices.push_back(to_wire(slice));
+  }
+  to.md5 = payload.md5;
+  to.__isset.data = is_inline && write_inline(payload.blob, to.data);
+  return to;
+}
+
+gradmill::Payload payload_from(const Payload& payload) {
+  constexpr std::size_t kMd5Length = 24;
+  require_input(payload.md5.size() <= kMd5Length && !has_controls(payload.md5),
+                "the MD5 digest of a payload is malformed");
+  gradmill::Payload to = {
+      input_from(payload.blob, payload.__isset.data, payload.data, "a payload"), {}, payload.md5};
+  for (const BlobRef& slice : payload.slices) {
+    to.slices.push_back(blob_from(slice, "a slice"));
+  }
+  static_cast<void>(to.parts());  // Throws unless the slices fit.
+  return to;
 }
 
 }  // namespace
@@ -161,8 +195,16 @@ RunTaskRequest to_wire(const TaskRequest& request) {
   to.rounds = static_cast<std::int32_t>(input.rounds);
   to.shard = to_wire(input.shard);
   for (const Blob& attachment : input.attachments) {
+    if (attachment.origin != nullptr && !attachment.origin->object) {
+      AttachmentOrigin& origin = to.origins.emplace_back();
+      origin.attachment = static_cast<std::int32_t>(to.attachments.size());
+      origin.whole = to_wire(attachment.origin->whole);
+      origin.offset = static_cast<std::int64_t>(attachment.origin->offset);
+    }
     to.attachments.push_back(to_wire(attachment.ref));
   }
+  to.slices = static_cast<std::int32_t>(input.slices);
+  to.stores_payloads = request.stores_payloads;
   to.stage = input.stage;
   to.fold = static_cast<std::int32_t>(input.fold);
   to.shard_index = static_cast<std::int32_t>(input.shard_index);
@@ -183,7 +225,8 @@ RunTaskRequest to_wire(const TaskRequest& request) {
 TaskRequest request_from(const RunTaskRequest& request, const Blob& uploaded) {
   TaskRequest to = {.id = task_from(request.task),
                     .job_digest = digest_from(request.job_digest, "the job's digest"),
-                    .load_rule = enum_from(request.load_rule, kLoadRules, "the load rule")};
+                    .load_rule = enum_from(request.load_rule, kLoadRules, "the load rule"),
+                    .stores_payloads = request.stores_payloads};
   TaskInput& input = to.input;
   input.operation = enum_from(request.operation, kOperations, "the operation");
   input.weights = input_from(
@@ -198,6 +241,14 @@ TaskRequest request_from(const RunTaskRequest& request, const Blob& uploaded) {
   }
   for (const BlobRef& attachment : request.attachments) {
     input.attachments.push_back({blob_from(attachment, "an attachment"), nullptr});
+  }
+  for (const AttachmentOrigin& origin : request.origins) {
+    const auto index = unsigned_from<std::size_t>(origin.attachment, "the index of an attachment");
+    require_input(index < input.attachments.size(), "an origin has no attachment");
+    input.attachments[index] =
+        slice_of({blob_from(origin.whole, "the origin of an attachment"), nullptr},
+                 unsigned_from<std::uint64_t>(origin.offset, "the offset of an attachment"),
+                 input.attachments[index].ref);
   }
   if (input.operation == gradmill::Operation::kStage) {
     input.stage = request.stage;
@@ -215,6 +266,8 @@ TaskRequest request_from(const RunTaskRequest& request, const Blob& uploaded) {
   if (to.id.step < 1 || to.id.step > input.rounds) {
     throw invalid_input("the task's round is out of range");
   }
+  input.slices = unsigned_from<std::uint32_t>(request.slices, "the number of slices");
+  require_input(input.slices <= kSlicesMax, "the task has too many slices");
   input.shard = blob_from(request.shard, "the shard");
   if (request.__isset.checkpoint) {
     input.checkpoint = input_from(request.checkpoint,
@@ -237,6 +290,11 @@ TaskResponse to_wire(const gradmill::TaskResponse& response) {
   to.delta = to_wire(result.output.ref);
   to.__isset.delta_data = write_inline(result.output, to.delta_data);
   to.delta_checksum = static_cast<std::int64_t>(response.output_checksum);
+  for (const bool is_inline = are_inline(result.payloads);
+       const gradmill::Payload& payload : result.payloads) {
+    to.payloads.push_back(payload_to_wire(payload, is_inline));
+  }
+  to.payloads_checksum = checksum_of(result.payloads);
   to.loss = result.loss;
   to.epochs = static_cast<std::int32_t>(result.epochs);
   to.compute_seconds = result.compute_seconds;
@@ -267,6 +325,10 @@ gradmill::TaskResponse response_from(TaskResponse&& response) {
       result.output.bytes = share_bytes(std::move(response.delta_data));
       to.output_checksum = static_cast<std::uint64_t>(response.delta_checksum);
     }
+    std::ranges::transform(response.payloads, std::back_inserter(result.payloads), payload_from);
+    require_input(
+        result.payloads.empty() || checksum_of(result.payloads) == response.payloads_checksum,
+        "the payloads do not match their checksum");
     result.loss = response.loss;
     result.epochs = unsigned_from<std::uint32_t>(response.epochs, "the number of epochs");
     result.compute_seconds = response.compute_seconds;
@@ -274,6 +336,33 @@ gradmill::TaskResponse response_from(TaskResponse&& response) {
   }
   to.message = message_from(response.message).substr(0, kMessageMax);
   to.too_large = response.too_large;
+  return to;
+}
+
+TransferRequest to_wire(const gradmill::TransferRequest& request) {
+  TransferRequest to;
+  to.task = to_wire(request.task);
+  to.is_upload = request.is_upload;
+  for (const gradmill::PresignedBlob& given : request.blobs) {
+    PresignedBlob& blob = to.blobs.emplace_back();
+    blob.blob = to_wire(given.ref);
+    blob.url = given.request.url;
+    blob.headers = given.request.headers;
+    blob.is_object_range = given.is_object_range;
+  }
+  return to;
+}
+
+gradmill::TransferRequest transfer_from(const TransferRequest& request) {
+  require_input(request.blobs.size() <= kTransferBlobsMax, "the transfer has too many blobs");
+  gradmill::TransferRequest to = {task_from(request.task), request.is_upload};
+  for (const PresignedBlob& blob : request.blobs) {
+    require_input(is_web_url(blob.url) && !has_controls(blob.url) &&
+                      std::ranges::none_of(blob.headers, has_controls),
+                  "a presigned request is malformed");
+    to.blobs.push_back(
+        {blob_from(blob.blob, "the blob"), {blob.url, blob.headers}, blob.is_object_range});
+  }
   return to;
 }
 

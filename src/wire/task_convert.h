@@ -29,9 +29,13 @@ void set_training_log(Message& message, const ml::TrainingLog& log) {
 /// Verifies the digests of inline blobs. The result owns its data. See rows_from() for `uploaded`.
 [[nodiscard]] TaskRequest request_from(const RunTaskRequest& request, const Blob& uploaded = {});
 
-/// Inlines an output of at most kInlineBytesMax bytes.
+/// Inlines an output of at most kInlineBytesMax bytes, and payloads that are_inline().
 [[nodiscard]] TaskResponse to_wire(const gradmill::TaskResponse& response);
 [[nodiscard]] gradmill::TaskResponse response_from(TaskResponse&& response);
+
+/// The caller sets the fence and the wait.
+[[nodiscard]] TransferRequest to_wire(const gradmill::TransferRequest& request);
+[[nodiscard]] gradmill::TransferRequest transfer_from(const TransferRequest& request);
 
 /// The caller sets the number of running tasks.
 [[nodiscard]] HeartbeatResponse to_wire(const Heartbeat& beat);

@@ -6,8 +6,9 @@ gradmill_test(blob_test unit
 # By hand: scripts/support/with-servers --s3 BUILD/tests/blob/blob_s3_test
 gradmill_test_program(blob_s3_test SOURCES contract_test.cc s3_store_test.cc LINK gradmill_blob)
 add_test(NAME ${configuration}.blob.s3 COMMAND ${with_servers} --s3 $<TARGET_FILE:blob_s3_test>)
-set_tests_properties(${configuration}.blob.s3 PROPERTIES LABELS system COST 10 TIMEOUT 600)
-gradmill_suite(storage TESTS ${configuration}.blob.s3 TARGETS blob_s3_test)
+add_test(NAME ${configuration}.blob.minio COMMAND ${with_servers} --minio $<TARGET_FILE:blob_s3_test>)
+set_tests_properties(${configuration}.blob.s3 ${configuration}.blob.minio PROPERTIES LABELS system COST 10 TIMEOUT 600)
+gradmill_suite(storage TESTS ${configuration}.blob.s3 ${configuration}.blob.minio TARGETS blob_s3_test)
 
 if(NOT GRADMILL_SANITIZE)
   foreach(class IN ITEMS Replication Outages Command)

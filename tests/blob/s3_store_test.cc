@@ -12,6 +12,8 @@
 #include "base/random_id.h"
 #include "blob/fixture.h"
 #include "blob/s3_client.h"
+#include "blob/s3_signature.h"
+#include "blob/url_transfers.h"
 
 namespace gradmill::blob {
 
@@ -39,7 +41,7 @@ class BlobS3 : public BlobStoreTest {
     socklen_t size = sizeof address;
     EXPECT_EQ(::bind(socket.get(), reinterpret_cast<sockaddr*>(&address), size), 0);
     EXPECT_EQ(::getsockname(socket.get(), reinterpret_cast<sockaddr*>(&address), &size), 0);
-    config.bucket_url = "http://127.0.0.1:" + std::to_string(ntohs(address.sin_port)) + "/bucket";
+    config.aws.endpoint = "http://127.0.0.1:" + std::to_string(ntohs(address.sin_port));
     return socket;
   }
 
@@ -97,12 +99,42 @@ TEST_F(BlobS3, ReusesItsConnection) {
 }
 
 TEST_F(BlobS3, ReportsWrongCredentialsWithoutRevealingThem) {
-  for (std::string* field :
-       {&config.access_key_id, &config.secret_access_key, &config.session_token}) {
-    const std::string valid = std::exchange(*field, "hunter2");
+  const AwsCredentials valid = config.aws.credentials(false).value();
+  for (const auto field : {&AwsCredentials::access_key_id,
+                           &AwsCredentials::secret_access_key,
+                           &AwsCredentials::session_token}) {
+    AwsCredentials wrong = valid;
+    wrong.*field = "hunter2";
+    config.aws.credentials = [wrong](bool /*were_rejected*/) { return wrong; };
     EXPECT_THAT(opening(), fails_with(ErrorCode::kInvalidInput, "denied access"));
-    *field = valid;
   }
+}
+
+TEST_F(BlobS3, APresignedUploadAllowsOnlyItsOwnKeyAndContent) {
+  PresignedTransfers node;
+  const SignedRequest request =
+      store->presigner()->sign_write("a/x", hello.ref, content_md5("hello"));
+  SignedRequest other_key = request;
+  other_key.url.replace(other_key.url.find("a/x"), 3, "a/y");
+  const auto is_refused = fails_with(ErrorCode::kUnreachable, config.aws.endpoint);
+  EXPECT_THAT([&] { node.upload(other_key, "hello", {}); }, is_refused);
+  EXPECT_THAT([&] { node.upload(request, "jello", {}); }, is_refused);
+  EXPECT_THAT([&] { node.upload({request.url}, "jello", {}); }, is_refused);
+  EXPECT_FALSE(store->has("a/x") || store->has("a/y"));
+  node.upload(request, "hello", {});
+  EXPECT_TRUE(holds("a/x", hello));
+  EXPECT_EQ(*node.download(store->presigner()->sign_read("a/x", 1, 3), 3, {}, {}), "ell");
+}
+
+TEST_F(BlobS3, AnExpiredUrlFailsWithoutRevealingItsSignature) {
+  put("a/x", hello);
+  const Signer signer = {
+      config.aws.credentials(false), config.aws.region, std::chrono::system_clock::now() - 2min};
+  const UnsignedRequest read = {"GET", config.bucket_url(signer.region), config.prefix + "a/x"};
+  PresignedTransfers node;
+  EXPECT_EQ(*node.download(signer.presign(read, 3min), 5, {}, {}), "hello");
+  EXPECT_THAT([&] { return node.download(signer.presign(read, 1min), 5, {}, {}); },
+              testing::ThrowsMessage<Error>(testing::Not(HasSubstr("X-Amz"))));
 }
 
 TEST_F(BlobS3, DistinguishesAMissingBucketFromAMissingObject) {
@@ -114,7 +146,10 @@ TEST_F(BlobS3, DistinguishesAMissingBucketFromAMissingObject) {
 }
 
 TEST_F(BlobS3, RejectsAResponseThatIsNotAListing) {
-  config.bucket_url.erase(config.bucket_url.rfind('/'));
+  // The bucket's URL becomes the server's root, which lists buckets instead of objects.
+  const std::size_t slash = config.aws.endpoint.rfind('/');
+  config.bucket = config.aws.endpoint.substr(slash + 1);
+  config.aws.endpoint.resize(slash);
   EXPECT_THAT(opening(), fails_with(ErrorCode::kInvalidInput, "malformed response"));
 }
 
@@ -123,8 +158,14 @@ TEST_F(BlobS3, RetriesRefusedConnectionsForTheRetryPeriod) {
   config.retry_period = 300ms;
   const auto start = std::chrono::steady_clock::now();
   EXPECT_THAT(opening(),
-              fails_with(ErrorCode::kUnavailable, config.bucket_url + " is unreachable"));
+              fails_with(ErrorCode::kUnavailable, config.bucket_url("") + " is unreachable"));
   EXPECT_TRUE(std::chrono::steady_clock::now() - start >= config.retry_period);
+}
+
+TEST_F(BlobS3, ReportsAnUnknownHostAlsoAfterARetry) {
+  config.aws.endpoint = "http://s3.invalid";
+  config.retry_period = 300ms;
+  EXPECT_THAT(opening(), fails_with(ErrorCode::kUnavailable, "is unreachable"));
 }
 
 TEST_F(BlobS3, SignsChecksumAndTokenAndTimesOutOnASilentServer) {
@@ -132,8 +173,10 @@ TEST_F(BlobS3, SignsChecksumAndTokenAndTimesOutOnASilentServer) {
   ASSERT_EQ(::listen(socket.get(), 1), 0);
   config.stall_timeout = 2s;
   config.retry_period = 0s;
-  config.region = "eu-north-1";
-  config.session_token = "hunter2";
+  config.aws.region = "eu-north-1";
+  config.aws.credentials = [](bool /*were_rejected*/) {
+    return AwsCredentials{"id", "key", "hunter2"};
+  };
   const S3Request request{.method = "PUT", .key = "a/x", .body = "hello"};
   EXPECT_THAT([&] { S3Client(config).call(request); },
               fails_with(ErrorCode::kUnavailable, "Timeout"));
@@ -141,7 +184,7 @@ TEST_F(BlobS3, SignsChecksumAndTokenAndTimesOutOnASilentServer) {
   const Descriptor connection(::accept(socket.get(), nullptr, nullptr));
   std::string sent(4096, '\0');
   ASSERT_GT(::recv(connection.get(), sent.data(), sent.size(), MSG_WAITALL), 0);
-  for (const char* text : {"Content-MD5: XUFAKrxLKna5cZ2REBfFkg==\r\n",
+  for (const char* text : {"content-md5: XUFAKrxLKna5cZ2REBfFkg==\r\n",
                            "/eu-north-1/s3/aws4_request",
                            "SignedHeaders=content-md5;",
                            ";x-amz-security-token,"}) {

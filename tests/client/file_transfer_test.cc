@@ -9,6 +9,7 @@
 
 #include "base/durable_file.h"
 #include "base/error.h"
+#include "base/staging_directory.h"
 #include "client/files/chunk_plan.h"
 #include "client/files/local_file.h"
 

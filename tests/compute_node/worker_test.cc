@@ -57,7 +57,6 @@ TEST_F(WorkerTest, RequestsMissingInputsAndPinsThemEvenWithoutACache) {
   ASSERT_EQ(done.state, TaskState::kDone) << done.message;
   EXPECT_EQ(done.task, task.id);
   EXPECT_EQ(done.weights, weights_.ref.digest);
-  EXPECT_EQ(worker.get_blob(kFence, done.result.output.ref).bytes, done.result.output.bytes);
   EXPECT_THROW(static_cast<void>(worker.get_blob(kFence, {})), Error);
 }
 

@@ -45,6 +45,10 @@ class DeadLink final : public NodeLink {
   }
   void put_model(const Blob& /*file*/) override { refuse(); }
   Blob get_blob(const BlobRef& /*blob*/) override { refuse(); }
+  TransferResponse transfer(const TransferRequest& /*request*/,
+                            std::chrono::milliseconds /*wait*/) override {
+    refuse();
+  }
   std::optional<wire::FaultState> set_faults(const FaultSettings& /*faults*/) override { refuse(); }
   std::optional<wire::FaultState> faults() override { refuse(); }
   void interrupt() override {}

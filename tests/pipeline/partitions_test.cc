@@ -73,7 +73,7 @@ class Partitions : public testing::Test {
     const Manifest manifest = {.contents = {{file.path(), runner.add_file(file.path())}},
                                .partition_bytes = 37};
     const table::Table whole = table::table_of(text);
-    const auto split = split_into_ranges(std::array{file.path()}, manifest, {}, runner);
+    const auto split = split_into_ranges(std::array{file.path()}, manifest, {}, runner).value();
     EXPECT_GT(split.partitions.size(), 3U);
     std::map<std::string, std::vector<std::string>> cells;
     for (const Partition& partition : split.partitions) {

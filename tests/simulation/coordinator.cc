@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/buckets.h"
 #include "job/assembly.h"
+#include "job/ensemble/round_merge.h"
 #include "simulation/cluster.h"
 #include "simulation/preparer.h"
 
@@ -28,7 +30,9 @@ coordinator::KindFactory simulated_kinds(const Cluster& cluster) {
   const auto validate = [](std::uint32_t, const Blob& weights, const std::stop_token&) {
     return validation_of(*weights.bytes);
   };
-  return [services = job::KindServices{validate, make_preparer(cluster.workloads)}](
+  return [services = job::KindServices{.validate = validate,
+                                       .preparer = make_preparer(cluster.workloads),
+                                       .has_direct_transfers = cluster.store.objects.has_value()}](
              const job::Definition& definition, const job::DurableState& state) {
     return job::make_kind(definition, state, services);
   };
@@ -190,16 +194,81 @@ void Coordinator::perform(coordinator::StartAttempt start) {
   TaskRequest& request = start.request;
   world_.trace("start {} on {}", describe(request.id), link.node->hello().name);
   link.calls.insert(request.id);
-  cluster_.monitor.started(scheduler_, start, link.calls.size(), world_.now());
+  cluster_.monitor.started(scheduler_, start, link.calls.size(), loader(), world_.now());
   if (start.task->prepare) {
     start.task->prepare(request.input, cluster_.loader());
   }
-  const auto reply =
-      [this, id = start.node, task = request.id](const std::optional<AttemptOutcome>& outcome) {
-        respond(id, [this, id, task, outcome] { report(id, task, outcome); });
-      };
+  const std::vector<Blob>& attachments = request.input.attachments;
+  if (!cluster_.store.objects ||
+      (request.input.weights.bytes != nullptr &&
+       std::ranges::all_of(attachments, [](const Blob& blob) { return blob.bytes != nullptr; }))) {
+    return send_task(std::move(start));
+  }
+  downloading_.insert(request.id);
+  transfer(*link.node, [this, start](bool has_succeeded) {
+    if (downloading_.erase(start.request.id) == 0) {
+      report(start.node, start.request.id, AttemptOutcome{AttemptStatus::kCancelled});
+    } else if (!has_succeeded && cluster_.store.objects->is_failing) {
+      report(start.node, start.request.id, AttemptOutcome{AttemptStatus::kUnavailable});
+    } else {
+      send_task(start);
+    }
+  });
+}
+
+void Coordinator::send_task(coordinator::StartAttempt start) {
+  TaskInput& input = start.request.input;
+  if (input.operation == Operation::kFitRound || input.stage == job::kMergeStage) {
+    input.weights = load_blob(input.weights, loader());
+    for (Blob& attachment : input.attachments) {
+      attachment = load_blob(attachment, loader());
+    }
+  }
+  const auto reply = [this, id = start.node, task = start.request.id](
+                         const std::optional<AttemptOutcome>& outcome) {
+    respond(id, [this, id, task, outcome] {
+      outcome&& cluster_.store.objects && !outcome->result.payloads.empty()
+          ? collect(id, task, *outcome)
+          : report(id, task, outcome);
+    });
+  };
   send(start.node, [this, start, reply](Node& node) {
     node.run(scheduler_.epoch(), cluster_.workloads.at(start.request.id.job), start, reply);
+  });
+}
+
+Blob Coordinator::load(const BlobRef& ref) const {
+  const auto loose = loose_objects_.find(ref);
+  return loose == loose_objects_.end() || loose->second.expired() ? cluster_.loader()(ref)
+                                                                  : *loose->second.lock();
+}
+
+void Coordinator::transfer(const Node& node, const std::function<void(bool)>& done) {
+  const ObjectService& service = *cluster_.store.objects;
+  const bool is_reachable = node.conditions.reaches_objects;
+  const bool succeeds =
+      is_reachable && !service.is_failing && !world_.random.chance(service.expiry_probability);
+  at(world_.now() + (is_reachable ? world_.random.between(0ms, service.latency) : 5s),
+     std::bind_front(done, succeeds));
+}
+
+void Coordinator::collect(NodeId id, const TaskId& task, AttemptOutcome outcome) {
+  Node& node = *links_.at(id).node;
+  const std::string incarnation = node.hello().incarnation;
+  if (std::exchange(node.conditions.dies_in_next_upload, false)) {
+    node.crash(500ms);
+  }
+  transfer(node, [=, this, &node](bool has_succeeded) mutable {
+    if (node.hello().incarnation != incarnation) {
+      return report(id, task, AttemptOutcome{AttemptStatus::kConnectionLost});
+    }
+    for (Payload& payload : has_succeeded ? outcome.result.payloads : std::span<Payload>()) {
+      std::weak_ptr<Blob>& object = loose_objects_[payload.blob.ref];
+      const auto pin = object.expired() ? std::make_shared<Blob>(payload.blob) : object.lock();
+      object = pin;
+      payload.blob = {.ref = payload.blob.ref, .bytes = nullptr, .pin = pin};
+    }
+    report(id, task, outcome);
   });
 }
 
@@ -213,11 +282,13 @@ void Coordinator::perform(const coordinator::YieldAttempt& yield) {
 
 void Coordinator::perform(const coordinator::CancelAttempt& cancel) {
   world_.trace("cancel {}", describe(cancel.task));
+  downloading_.erase(cancel.task);
   send(cancel.node, [cancel](Node& node) { node.end(cancel.task, AttemptStatus::kCancelled); });
 }
 
 void Coordinator::perform(const coordinator::AbortCalls& abort) {
   for (const TaskId& task : links_.at(abort.node).calls) {
+    downloading_.erase(task);
     at(world_.now() + world_.random.between(0ms, 100ms), [this, abort, task] {
       report(abort.node, task, AttemptOutcome{AttemptStatus::kConnectionLost});
     });
@@ -226,7 +297,7 @@ void Coordinator::perform(const coordinator::AbortCalls& abort) {
 
 void Coordinator::perform(const coordinator::Compute& compute) {
   at(world_.now() + world_.random.between(0ms, cluster_.options.computation_time), [this, compute] {
-    const job::Continuation next = compute.computation.run(cluster_.loader(), {});
+    const job::Continuation next = compute.computation.run(loader(), {});
     handle([&](Scheduler& s, TimePoint now) { return s.computed(compute.run, next, now); });
   });
 }
@@ -239,6 +310,20 @@ void Coordinator::perform(const coordinator::Save& save) {
   unsaved_.push_back(save);
 }
 
+void Coordinator::record_objects(job::Commit& commit) {
+  const auto record = [this](Blob& blob) {
+    if (blob.bytes == nullptr) {
+      blob = cluster_.store.blobs[blob.ref] = load(blob.ref);
+    }
+  };
+  for (auto& [key, output] : commit.outputs) {
+    record(output);
+  }
+  for (auto& [key, entry] : commit.entries) {
+    std::ranges::for_each(entry ? entry->blobs : std::span<Blob>(), record);
+  }
+}
+
 // The acknowledgement comes later than the group commit, so that a crash can fall between the two.
 void Coordinator::flush() {
   if (scheduler_.epoch() != cluster_.store.epoch) {
@@ -246,7 +331,10 @@ void Coordinator::flush() {
   }
   const std::uint64_t ticket = unsaved_.back().ticket;
   world_.trace("stored up to ticket {}", ticket);
-  for (const coordinator::Save& save : std::exchange(unsaved_, {})) {
+  for (coordinator::Save& save : std::exchange(unsaved_, {})) {
+    if (auto* const change = std::get_if<coordinator::JobCommitted>(&save.record)) {
+      record_objects(change->commit);
+    }
     cluster_.monitor.stored(save.record);
     cluster_.store.apply(save.record);
   }

@@ -53,6 +53,16 @@ class Coordinator {
               const TaskId& task,
               const std::optional<coordinator::AttemptOutcome>& outcome);
   void flush();
+  /// Gives the blobs of a commit that nodes have uploaded their bytes. They must still exist.
+  void record_objects(job::Commit& commit);
+  /// Also knows the objects that nodes have uploaded, while they are pinned.
+  [[nodiscard]] Blob load(const BlobRef& ref) const;
+  [[nodiscard]] BlobLoader loader() const { return std::bind_front(&Coordinator::load, this); }
+  /// Calls `done` when a node's transfer has ended, with whether it succeeded.
+  void transfer(const Node& node, const std::function<void(bool)>& done);
+  void send_task(coordinator::StartAttempt start);
+  /// Has the node upload the payloads of an outcome, and then reports it.
+  void collect(coordinator::NodeId id, const TaskId& task, coordinator::AttemptOutcome outcome);
 
   void perform(coordinator::StartAttempt start);
   void perform(const coordinator::YieldAttempt& yield);
@@ -78,6 +88,8 @@ class Coordinator {
   std::optional<TimePoint> wakeup_;
   std::map<coordinator::NodeId, Link> links_;
   std::vector<coordinator::Save> unsaved_;
+  std::map<BlobRef, std::weak_ptr<Blob>> loose_objects_;
+  std::set<TaskId> downloading_;  // Unless they were cancelled.
   Duration scheduler_time_{};
 };
 

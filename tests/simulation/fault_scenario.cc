@@ -42,6 +42,10 @@ Workload random_ensemble_job(Random& random, const std::string& id) {
   for (std::uint32_t shard = 1; shard < shards; ++shard) {
     job.specification.shards.push_back(make_blob(id + std::to_string(shard)).ref);
   }
+  for (BlobRef& shard :
+       shards > 1 && random.chance(0.5) ? job.specification.shards : std::span<BlobRef>()) {
+    shard.bytes = 50'000'000;  // Its tasks wait for a node that has it.
+  }
   job.shard_rows.assign(shards, random.chance(0.3) ? 200'000 : 100);  // Nodes validate large jobs.
   if (has_stages) {
     ml::Portfolio& portfolio = job.specification.ensemble()->portfolio;
@@ -76,6 +80,9 @@ void configure_randomly(Cluster& cluster) {
   options.scheduler.keep_unfetched = {};  // Nothing fetches results here.
   options.scheduler.detection.forget_after = random.between(1s, 20s);
   cluster.store.scheduling = random.chance(0.3) ? SchedulingMode::kLocal : SchedulingMode::kGlobal;
+  if (random.chance(0.5)) {
+    cluster.store.objects.emplace();
+  }
   for (std::uint32_t nodes = random.between(1U, 5U); nodes > 0; --nodes) {
     NodeConditions& node = cluster.add_node(random.between(1U, 3U)).conditions;
     cluster.nodes.back().set_runtime(random.chance(0.7) ? "common" : "rare");
@@ -168,6 +175,20 @@ void stall_store(const Injection& fault) {
   fault.cluster.store.stalled_until = fault.cluster.world.now() + fault.duration;
 }
 
+/// Sets a property of the object store, if there is one, for the duration of the fault.
+template <class T>
+void disturb_objects(const Injection& fault, T ObjectService::*property, T value) {
+  if (std::optional<ObjectService>& service = fault.cluster.store.objects) {
+    (*service).*property = value;
+    fault.later([&service, property] { (*service).*property = ObjectService().*property; });
+  }
+}
+
+void cut_off_from_objects(const Injection& fault) {
+  fault.node.conditions.reaches_objects = false;
+  fault.later([fault] { fault.node.conditions.reaches_objects = true; });
+}
+
 void pause_job(const Injection& fault) {
   send_command(fault.cluster, fault.job, JobCommand::kPause);
   const JobCommand next =
@@ -233,6 +254,17 @@ constexpr auto kFaultKinds = std::to_array<FaultKind>({
     {"freeze leader",
      [](const Injection& fault) { fault.cluster.leader().freeze(fault.duration); }},
     {"stall store", stall_store},
+    {"slow objects",
+     [](const Injection& fault) { disturb_objects<Duration>(fault, &ObjectService::latency, 3s); }},
+    {"fail objects",
+     [](const Injection& fault) { disturb_objects(fault, &ObjectService::is_failing, true); }},
+    {"expire URLs",
+     [](const Injection& fault) {
+       disturb_objects(fault, &ObjectService::expiry_probability, 0.7);
+     }},
+    {"cut node off from objects", cut_off_from_objects},
+    {"crash node in upload",
+     [](const Injection& fault) { fault.node.conditions.dies_in_next_upload = true; }},
     {"pause job", pause_job},
     {"fail job", fail_and_resume},
     {"resize batches", resize_batches},

@@ -11,6 +11,8 @@ namespace gradmill::simulation {
 namespace {
 
 constexpr std::size_t kHashBytes = 16;
+constexpr std::size_t kAnswerBytes =
+    256;  // Larger than the state, so that nodes merge if they can.
 
 std::string hash_text(std::string_view bytes) { return fmt::format("{:016x}", checksum(bytes)); }
 
@@ -42,8 +44,8 @@ class SimulatedRounds final : public ml::FitInRounds {
     ml::FitRequest message = ml::decode_fit_request(*state.front().bytes);
     ml::RoundState next = {std::vector<Blob>(1)};
     for (const std::string_view answer : answers) {
-      message.start += answer;
-      next.blobs.push_back(job::unhashed_blob(std::string(answer)));
+      message.start += answer.substr(0, kHashBytes);
+      next.blobs.push_back(job::unhashed_blob(std::string(answer.substr(0, kHashBytes))));
     }
     next.blobs.front() = job::unhashed_blob(ml::encode_fit_request(message));
     const std::size_t rounds = message.start.size() / (kHashBytes * answers.size());
@@ -55,7 +57,7 @@ class SimulatedRounds final : public ml::FitInRounds {
     return next;
   }
 
-  std::uint64_t answer_bytes_max() const override { return kHashBytes; }
+  std::uint64_t answer_bytes_max() const override { return kAnswerBytes; }
 
  private:
   std::uint64_t seed_;
@@ -124,7 +126,8 @@ std::string fit_output(std::uint64_t seed, const ml::FitRequest& request) {
 std::string round_output(const BlobRef& shard,
                          std::string_view message,
                          std::span<const Blob> attachments) {
-  return hash_text(fmt::format("{}{}{}", shard.digest.hex(), message, *attachments.front().bytes));
+  return hash_text(fmt::format("{}{}{}", shard.digest.hex(), message, *attachments.front().bytes)) +
+         std::string(kAnswerBytes - kHashBytes, ' ');
 }
 
 }  // namespace gradmill::simulation

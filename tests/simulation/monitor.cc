@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/buckets.h"
 #include "job/ensemble/saved_fit.h"
 #include "simulation/world.h"
 
@@ -10,15 +11,17 @@ namespace gradmill::simulation {
 namespace {
 
 /// Checks that an attempt of a fit does not repeat work that is durable.
-void check_fit_resumes(const job::DurableState& durable, const TaskRequest& request) {
+void check_fit_resumes(const job::DurableState& durable,
+                       const TaskRequest& request,
+                       const BlobLoader& load) {
   const TaskInput& input = request.input;
-  const ml::FitSpec spec = ml::decode_fit_request(*input.weights.bytes).spec;
+  const SharedBytes message = load_blob(input.weights, load).bytes;
+  const ml::FitSpec spec = ml::decode_fit_request(*message).spec;
   for (const auto& [fit, entry] : durable.entries) {
-    const std::string_view saved = *entry.blobs.front().bytes;
+    const std::string_view saved = *load_blob(entry.blobs.front(), load).bytes;
     if (ml::decode_fit_request(saved).spec == spec) {
       require(!job::SavedFit::restore(entry).report, "fitted_once", describe(request.id));
-      require(input.is_resumable() ? input.checkpoint.has_value()
-                                   : input.weights.bytes->starts_with(saved),
+      require(input.is_resumable() ? input.checkpoint.has_value() : message->starts_with(saved),
               "fit_resumes",
               describe(request.id));
     }
@@ -34,6 +37,7 @@ std::string describe(const TaskId& task) {
 void Monitor::started(const coordinator::Scheduler& scheduler,
                       const coordinator::StartAttempt& start,
                       std::size_t occupied,
+                      const BlobLoader& load,
                       TimePoint now) {
   const std::string task = describe(start.request.id);
   const coordinator::Node& node = scheduler.node(start.node);
@@ -49,7 +53,7 @@ void Monitor::started(const coordinator::Scheduler& scheduler,
   require(occupied <= node.hello.slots, "slot_limit", task);
   require(allows_node(job->options.nodes, node.hello.name, node.address), "node_filter", task);
   if (start.request.input.learner) {
-    check_fit_resumes(job->durable, start.request);
+    check_fit_resumes(job->durable, start.request, load);
   }
   if (const SourcePlan* const source = job->definition.specification->source()) {
     require(!job->durable.outputs.contains(job::output_key(start.request.id.key())),

@@ -22,6 +22,7 @@ class Monitor {
   void started(const coordinator::Scheduler& scheduler,
                const coordinator::StartAttempt& start,
                std::size_t occupied,
+               const BlobLoader& load,
                TimePoint now);
   /// A node may return to a lower epoch only after 3 s without a request from the higher epoch.
   void admitted(const std::string& incarnation, std::uint64_t epoch, TimePoint now);

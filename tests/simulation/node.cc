@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/error.h"
+#include "job/ensemble/round_merge.h"
 #include "job/ensemble/validation_task.h"
 #include "job/model_evaluation.h"
 #include "ml/learner.h"
@@ -157,6 +158,7 @@ void Node::end(const TaskId& task, AttemptStatus status) {
 TaskResult Node::result_of(const TaskId& task, const Attempt& attempt, bool yielded) const {
   const Duration elapsed = world_.now() - attempt.started_at;
   std::string output;
+  std::vector<Payload> payloads;
   if (yielded) {
     require(attempt.input.is_resumable(), "only_fits_yield", describe(task));
     const Duration done = attempt.resumed_from + elapsed / attempt.slowdown;
@@ -164,7 +166,13 @@ TaskResult Node::result_of(const TaskId& task, const Attempt& attempt, bool yiel
   } else if (attempt.input.operation == Operation::kEmbed) {
     output = embedding_output(split_items(attempt.input.batch->values).front().bytes);
   } else if (attempt.input.stage == "echo") {
-    output = *attempt.input.weights.bytes;
+    payloads = {pack_payload({output = *attempt.input.weights.bytes})};
+  } else if (attempt.input.stage == job::kMergeStage) {
+    output = job::run_merge_of(
+        attempt.job->specification.ensemble()->portfolio.candidates.front(),
+        {.request = *attempt.input.weights.bytes,
+         .attachments = attempt.input.attachments,
+         .emit = [&](Payload payload) { payloads.push_back(std::move(payload)); }});
   } else if (attempt.input.stage == job::kValidationStage) {
     output = job::encode_evaluation({.metrics = {{"error", 0}}});
   } else if (attempt.input.stage == job::kSelectionStage) {
@@ -174,12 +182,18 @@ TaskResult Node::result_of(const TaskId& task, const Attempt& attempt, bool yiel
   } else if (attempt.input.operation == Operation::kFitRound) {
     output =
         round_output(attempt.input.shard, *attempt.input.weights.bytes, attempt.input.attachments);
+    if (attempt.input.slices > 0) {
+      payloads = {pack_payload({std::exchange(output, {})})};
+    }
   } else if (attempt.input.batch) {
     output = prediction_output(attempt.input.batch->values);
   } else {
     output = training_output(*attempt.job, task.key(), *attempt.input.weights.bytes);
   }
-  return {.output = make_blob(std::move(output)), .compute_seconds = to_seconds(elapsed)};
+  std::ranges::for_each(payloads, hash_payload);
+  return {.output = make_blob(std::move(output)),
+          .compute_seconds = to_seconds(elapsed),
+          .payloads = std::move(payloads)};
 }
 
 void Node::end_all(AttemptStatus status) {

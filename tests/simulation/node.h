@@ -23,6 +23,8 @@ struct NodeConditions {
   double fault_probability = 0;  ///< That an attempt ends with `fault` instead of its outcome.
   coordinator::AttemptStatus fault = coordinator::AttemptStatus::kNodeError;
   TimePoint partitioned_until{};  ///< Messages in both directions are held until then.
+  bool reaches_objects = true;    ///< Otherwise its transfers with the object store time out.
+  bool dies_in_next_upload = false;
 };
 
 /// Runs attempts in simulated time. A fit's checkpoint is the amount of work that it has done.

@@ -41,7 +41,10 @@ class SimulatedPreparer final : public job::Preparer {
         const std::string request = std::to_string(job::output_key(key));
         if (const auto done = state.outputs.find(job::output_key(key));
             done != state.outputs.end()) {
-          require(*load(done->second).bytes == request, "identical_partitions", workload.id);
+          const BlobRef payload = state.outputs.at(job::output_key(key, job::kFirstPayloadPart));
+          require(*load(done->second).bytes == request && *load(payload).bytes == request,
+                  "identical_partitions",
+                  workload.id);
         } else {
           step.tasks.push_back({key, job::stage_input("echo", request, {}), 1, request.size()});
         }

@@ -7,6 +7,7 @@
 #include <mutex>
 #include <utility>
 
+#include "base/buckets.h"
 #include "base/check.h"
 #include "ml/threads/parallel.h"
 
@@ -108,9 +109,7 @@ class LocalExecutor {
         queued.task.prepare(input, options_.load);
       }
       for (Blob& attachment : input.attachments) {
-        if (attachment.bytes == nullptr) {
-          attachment = options_.load(attachment.ref);
-        }
+        attachment = load_blob(attachment, options_.load);
       }
       const auto report = [&](ml::FitProgress progress) {
         const std::lock_guard reporting(mutex_);

@@ -7,6 +7,7 @@
 #include <wire/web_types.h>
 
 #include "api/api_access.h"
+#include "base/staging_directory.h"
 #include "client/api/remote_job.h"
 #include "client/api/session.h"
 #include "client/files/download.h"
@@ -217,10 +218,10 @@ std::string Client::promote_model(const std::string& reference,
                                                 .force = force,
                                                 .validation = validation,
                                                 .run = {pipeline::thread_count({}), stop_}};
-    if (!validation.starts_with(kStoreScheme)) {
+    if (!client::is_remote_input(validation)) {
       return json_text_of(client::promote(link, options, validation));
     }
-    const client::StagingDirectory staging;
+    const StagingDirectory staging;
     const std::string copy = client::download_input(link, validation, staging.path()).path;
     return json_text_of(client::promote(link, options, copy));
   });

@@ -3,6 +3,7 @@
 #include <iterator>
 
 #include "base/random_id.h"
+#include "base/staging_directory.h"
 #include "client/api/session.h"
 #include "client/files/cluster_training.h"
 #include "client/files/input_download.h"
@@ -59,14 +60,14 @@ pipeline::PredictionInput read_job_input(const std::string& path,
 pipeline::PredictionJob read_prediction_job(const pipeline::StoredPrediction& request,
                                             const PredictionPlan& plan,
                                             client::CoordinatorClient& link) {
-  const client::StagingDirectory staging;
+  const StagingDirectory staging;
   std::string path = request.path;
   std::string name = request.path;
   std::vector<FileRef> stored;
-  if (path.starts_with(kStoreScheme)) {
+  if (client::is_remote_input(path)) {
     const client::InputCopy copy = client::download_input(link, path, staging.path());
     path = copy.path;
-    name = std::string(kStoreScheme) + copy.source.text();
+    name = copy.name;
     for (const wire::FileInfo& file : copy.files) {
       stored.push_back({file.name, file.version});
     }

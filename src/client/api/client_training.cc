@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "api/api_access.h"
+#include "api/training_files.h"
 #include "client/api/remote_job.h"
 #include "client/api/session.h"
 #include "client/files/cluster_training.h"
@@ -68,6 +69,13 @@ TrainResult train_through_coordinator(const ClientOptions& cluster,
 TrainResult Client::train(Dataset data, const TrainOptions& options) const {
   return train_through_coordinator(
       options_, stop_, pipeline::training_input(std::move(data), options), options);
+}
+
+TrainResult Client::train_on_files(const std::string& path,
+                                   const std::string& validation,
+                                   const TrainOptions& options) const {
+  const pipeline::TrainingFiles files(path, validation, options, stop_);
+  return train_through_coordinator(options_, stop_, files.paths, options);
 }
 
 TrainResult Client::train_images(std::span<const InputItem> images,

@@ -290,9 +290,16 @@ std::vector<std::string*> input_paths(Request& request) {
   };
   return std::visit(
       Overload{[&](TrainRequest& train) {
-                 return reads_data_here(train) ? all(train.tables, {&train.validation}) : Paths();
+                 Paths paths = all(train.tables, {&train.validation});
+                 std::erase_if(paths, [&](const std::string* path) {
+                   return !needs_local_copy(train, *path);
+                 });
+                 return paths;
                },
-               [&](PredictRequest& predict) { return all(predict.tables, {&predict.model}); },
+               [&](PredictRequest& predict) {
+                 return is_between_buckets(predict) ? Paths{&predict.model}
+                                                    : all(predict.tables, {&predict.model});
+               },
                [&](EmbedRequest& embed) { return all(embed.paths, {&embed.model}); },
                [&](EvaluateRequest& evaluate) { return all(evaluate.models, {&evaluate.data}); },
                [&](ExplainRequest& explain) { return all(explain.tables, {&explain.model}); },
@@ -345,7 +352,9 @@ int run(const Request& request, CoordinatorClient& link, const Console& console)
     }
     code = std::visit([&](const auto& command) { return run(command, link, labelled); }, staged);
   };
-  with_staged_inputs(input_paths(staged), link, console, execute);
+  const bool has_cluster =
+      std::visit([](const CommonRequest& common) { return !common.coordinators.empty(); }, request);
+  with_staged_inputs(input_paths(staged), link, console, execute, has_cluster);
   return code;
 }
 

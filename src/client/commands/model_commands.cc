@@ -18,6 +18,7 @@
 #include "base/plain_text.h"
 #include "base/processors.h"
 #include "base/program/exit_code.h"
+#include "base/staging_directory.h"
 #include "client/commands/model_source.h"
 #include "client/commands/staging.h"
 #include "client/files/local_file.h"

@@ -12,6 +12,7 @@
 #include <fmt/core.h>
 #include <wire/client_types.h>
 
+#include "api/local/own_buckets.h"
 #include "base/error.h"
 #include "base/formats/text.h"
 #include "base/processors.h"
@@ -30,8 +31,12 @@
 #include "model/exchange/model_format.h"
 #include "model/scoring.h"
 #include "pipeline/evaluate/evaluation.h"
+#include "pipeline/predict/bucket_output.h"
 #include "pipeline/predict/class_decision.h"
+#include "pipeline/stored_prediction.h"
 #include "protocol/items.h"
+#include "table/read/formats/parquet_writer.h"
+#include "table/read/read_table.h"
 #include "wire/diagnostic_convert.h"
 #include "wire/json.h"
 
@@ -90,6 +95,8 @@ class ModelRunner {
   [[nodiscard]] bool uses_nodes() const {
     return dynamic_cast<const ClusterModel*>(loaded_.get()) != nullptr;
   }
+  /// Unset if the model is not run in this process.
+  [[nodiscard]] const std::optional<formats::ModelFile>& file() const { return file_; }
   [[nodiscard]] const ServedModel& model() const { return model_; }
   [[nodiscard]] const model::Signature& signature() const { return loaded_->signature(); }
   [[nodiscard]] std::size_t rows_per_chunk() const { return rows_per_chunk_; }
@@ -132,6 +139,7 @@ class ModelRunner {
     if (coverage_) {
       intervals_.emplace(file, *coverage_);
     }
+    file_ = file;
     model_.has_encoder = file.metadata.contains("encoder");
     loaded_ = model::load_model(file, reference_of(model_), model::Probabilities::kAll);
     model_.labels = signature().labels;
@@ -146,6 +154,7 @@ class ModelRunner {
   std::optional<double> coverage_;
   std::optional<evaluation::PredictionIntervals> intervals_;
   ServedModel model_;
+  std::optional<formats::ModelFile> file_;
   std::shared_ptr<const model::Model> loaded_;
   std::shared_ptr<const model::Model> embedder_;
   std::size_t rows_per_chunk_ = 1;
@@ -222,10 +231,65 @@ void show_saved_predictions(const PredictRequest& request,
   }
 }
 
-pipeline::OutputFormat output_format(const PredictRequest& request) {
+pipeline::OutputFormat output_format(const PredictRequest& request, const ServedModel& model) {
+  if (is_s3_url(request.output) && !pipeline::takes_items(model) &&
+      !pipeline::format_of_file(without_final_slash(request.output)) && !request.tables.empty() &&
+      table::is_parquet_path(table::list_table_files(request.tables.front()).front())) {
+    return pipeline::OutputFormat::kParquet;
+  }
   return request.output.empty()
              ? printed_format(request.format)
              : format_of_path(request.output).value_or(pipeline::OutputFormat::kCsv);
+}
+
+/// Returns the name to report.
+std::string save_predictions(const PredictRequest& request,
+                             const ServedModel& model,
+                             std::string_view file,
+                             CoordinatorClient& link,
+                             const Console& console) {
+  if (!is_s3_url(request.output)) {
+    return save_output(request.output, link, console, file);
+  }
+  blob::S3Buckets buckets;
+  const std::string prefix = pipeline::stored_output_name(request.output);
+  pipeline::write_single_part(buckets, prefix, file, output_format(request, model));
+  return prefix;
+}
+
+/// Predicts a table in a bucket partition by partition, as a job does. Returns false, and does
+/// nothing, unless the model is a file and the table can be split.
+bool predict_in_place(const PredictRequest& request,
+                      const ModelRunner& runner,
+                      const Console& console) {
+  if (!runner.file() || runner.model().backbone) {
+    return false;
+  }
+  const SharedBytes bytes = formats::encode_model_file(*runner.file());
+  const Blob file = {{sha256(*bytes), bytes->size()}, bytes};
+  PredictionPlan plan = {.model = runner.model()};
+  plan.model.file = file.ref;
+  plan.model.model = "model";  // A job names a registered version.
+  plan.model.version = 1;
+  plan.model.features = runner.file()->problem.row_width;
+  const StoredOutput output = {pipeline::stored_output_name(request.output),
+                               static_cast<std::uint32_t>(request.items.top),
+                               request.rows.interval,
+                               request.rows.threshold};
+  pipeline::check_stored_output(output, plan.model);
+  reject_item_options(request.items, request.output, plan.model);
+  const pipeline::Resolvers resolvers = {.buckets = pipeline::own_buckets()};
+  const std::optional<pipeline::PredictionJob> job = pipeline::make_stored_prediction_job(
+      {request.tables.front(), output, request.rows.keep, request.rows.reading}, plan, resolvers);
+  if (!job) {
+    return false;
+  }
+  const auto [written, rows] = pipeline::predict_between_buckets(
+      *job, file, *resolvers.buckets, {usable_processors(), console.stop});
+  show_saved_predictions(
+      request, runner.model(), {output.name, rows}, {}, written.warnings, console);
+  console.warn(written.warnings);
+  return true;
 }
 
 int predict_input(const PredictRequest& request,
@@ -247,7 +311,7 @@ int predict_input(const PredictRequest& request,
   const pipeline::OutputNames names(model, signature.encoder.header());
   pipeline::PredictionWriter writer(
       names,
-      {.format = output_format(request),
+      {.format = output_format(request, model),
        .has_names = pipeline::takes_items(model),
        .top = request.items.top,
        .details = std::move(input.details),
@@ -279,7 +343,7 @@ int predict_input(const PredictRequest& request,
     throw invalid_input(warnings.back());
   }
   if (names_file(request.output)) {
-    const std::string path = save_output(request.output, link, console, file);
+    const std::string path = save_predictions(request, model, file, link, console);
     show_saved_predictions(request, model, {path, input.rows()}, metrics, warnings, console);
   }
   console.warn(writer.warnings());
@@ -315,10 +379,26 @@ bool has_default_place(const CommonRequest& request) {
 
 }  // namespace
 
+bool is_between_buckets(const PredictRequest& request) {
+  return is_s3_url(request.output) && request.tables.size() == 1 &&
+         is_s3_url(request.tables.front()) && !request.labelled;
+}
+
 int run(const PredictRequest& request, CoordinatorClient& link, const Console& console) {
   check_prediction_output(request.output);
   ModelRunner runner(request, link, console);
-  const int code = predict_input(request, runner, link, console);
+  int code = program::kSucceeded;
+  if (!is_between_buckets(request) || !predict_in_place(request, runner, console)) {
+    PredictRequest local = request;
+    with_staged_inputs(
+        local.tables.empty() ? std::vector<std::string*>() : std::vector{&local.tables.front()},
+        link,
+        console,
+        [&](const Console& labelled, const auto& /*inputs*/) {
+          code = predict_input(local, runner, link, labelled);
+        },
+        !request.coordinators.empty());
+  }
   const std::string used = reference_of(runner.model());
   if (code == program::kSucceeded && (used != console.label_paths(request.model) ||
                                       (runner.model().version > 0 && has_default_place(request)))) {

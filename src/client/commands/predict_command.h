@@ -16,4 +16,8 @@ namespace gradmill::client {
 /// Writes the embeddings of images or texts to an .npy file. Returns the exit code.
 [[nodiscard]] int run(const EmbedRequest& request, CoordinatorClient& link, const Console& console);
 
+/// Returns whether the command may read its table in place, and so makes a local copy itself if it
+/// needs one.
+[[nodiscard]] bool is_between_buckets(const PredictRequest& request);
+
 }  // namespace gradmill::client

@@ -286,7 +286,10 @@ int write_predictions(const JobOutputRequest& request,
   const std::string& id = job.status.job_id;
   const PredictionPlan plan = wire::prediction_plan_of(job);
   const ServedModel& model = plan.model;
-  require_input(!is_store_path(request.output),
+  require_input(!is_s3_url(job.status.prediction.output),
+                "job " + id + " has written its predictions to " +
+                    plain_line(job.status.prediction.output) + "; read them there");
+  require_input(!is_remote_output(request.output),
                 "--output: only the job itself stores its predictions; give --output " +
                     request.output +
                     " when you submit it, or write a local file and upload it with " +

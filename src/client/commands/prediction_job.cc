@@ -41,7 +41,7 @@ namespace {
 
 /// Returns the stored file that the job is to write, if --output names one.
 StoredOutput stored_output_of(const PredictFileRequest& request, const ServedModel& model) {
-  if (!is_store_path(request.output)) {
+  if (!is_remote_output(request.output)) {
     return {};
   }
   StoredOutput output = {pipeline::stored_output_name(request.output),
@@ -201,7 +201,7 @@ int follow_and_save(const PredictFileRequest& request,
 }  // namespace
 
 int run(const PredictFileRequest& request, CoordinatorClient& link, const Console& console) {
-  if (!is_store_path(request.output)) {
+  if (!is_remote_output(request.output)) {
     check_prediction_output(request.output);
   }
   check_job_id(request.job);

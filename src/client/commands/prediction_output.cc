@@ -31,7 +31,7 @@ void check_prediction_output(const std::string& path) {
 }
 
 std::optional<pipeline::OutputFormat> format_of_path(const std::string& path) {
-  return path == "-" ? pipeline::OutputFormat::kCsv : pipeline::format_of_file(path);
+  return path == "-" ? pipeline::OutputFormat::kCsv : pipeline::format_of_output(path);
 }
 
 pipeline::PredictionWriter::Sink prediction_sink(const std::string& path,

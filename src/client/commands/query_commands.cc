@@ -149,10 +149,16 @@ Query show_model(const Arguments& given) {
   return [model = given.text(kModel), local = is_local(given)](
              auto& link, auto& console, Format format) {
     std::string name = model;
-    with_staged_inputs({&name}, link, console, [&](const Console& labelled, const auto&) {
-      const std::optional<std::string> file = resolve_model_file(name, local, link);
-      file ? show_model_file(*file, format, labelled) : show_version(name, format, link, labelled);
-    });
+    with_staged_inputs(
+        {&name},
+        link,
+        console,
+        [&](const Console& labelled, const auto&) {
+          const std::optional<std::string> file = resolve_model_file(name, local, link);
+          file ? show_model_file(*file, format, labelled)
+               : show_version(name, format, link, labelled);
+        },
+        !local);
   };
 }
 

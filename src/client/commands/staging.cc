@@ -5,6 +5,7 @@
 #include <filesystem>
 
 #include "base/durable_file.h"
+#include "base/staging_directory.h"
 #include "client/files/input_download.h"
 #include "client/files/local_file.h"
 #include "client/files/upload.h"
@@ -22,19 +23,20 @@ std::string store_path_of(const FileRef& file) { return std::string(kStoreScheme
 void with_staged_inputs(const std::vector<std::string*>& paths,
                         CoordinatorClient& link,
                         const Console& console,
-                        const StagedCommand& command) {
+                        const StagedCommand& command,
+                        bool has_cluster) {
   std::deque<StagingDirectory> staging;  // One for each path, because base names may be equal.
   std::vector<FileRef> inputs;
   Console labelled = console;
   for (std::string* const path : paths) {
-    if (!is_store_path(*path)) {
+    if (!is_remote_input(*path)) {
       continue;
     }
     TransferBar bar(console, "downloading");
-    const auto [input, copy, files] =
-        download_input(link, *path, staging.emplace_back().path(), std::ref(bar));
+    const auto [input, copy, files] = download_input(
+        link, *path, staging.emplace_back().path(), {console.stop, std::ref(bar)}, has_cluster);
     *path = copy;
-    labelled.path_labels.emplace_back(copy, store_path_of(input));
+    labelled.path_labels.emplace_back(copy, input);
     for (const wire::FileInfo& file : files) {
       inputs.push_back({file.name, file.version});
     }
@@ -51,12 +53,12 @@ std::string save_output(const std::string& path,
                         const Console& console,
                         const std::function<void(const std::string& local)>& write) {
   if (!is_store_path(path)) {
-    write(path);
+    pipeline::write_file_or_object(path, write);
     return path;
   }
   const std::string name = parse_store_destination(path);
   const StagingDirectory staging;
-  const FileUpload upload = {staged_path(staging.path(), name), name};
+  const FileUpload upload = {pipeline::staged_path(staging.path(), name), name};
   write(upload.path);
   TransferBar bar(console, "uploading");
   return store_path_of({name, upload_files(link, {upload}, std::ref(bar)).front().version});

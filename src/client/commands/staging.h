@@ -1,4 +1,4 @@
-// Lets commands that work on local files read and write `store:` paths, through temporary copies.
+// Lets commands that work on local files use `store:` paths and URLs, through temporary copies.
 #pragma once
 
 #include <functional>
@@ -16,7 +16,8 @@ namespace gradmill::client {
 using StagedCommand =
     std::function<void(const Console& console, const std::vector<FileRef>& inputs)>;
 
-/// Replaces each `store:` path in `paths` with a temporary copy, and runs `command`.
+/// Replaces each `store:` path and URL in `paths` with a temporary copy, and runs `command`. See
+/// download_input() for `has_cluster`.
 ///
 /// A stored directory yields the files directly inside it, and all images below it. The command's
 /// console and errors show the stored names instead of the copies. Throws Error(kNotFound) if a
@@ -24,10 +25,11 @@ using StagedCommand =
 void with_staged_inputs(const std::vector<std::string*>& paths,
                         CoordinatorClient& link,
                         const Console& console,
-                        const StagedCommand& command);
+                        const StagedCommand& command,
+                        bool has_cluster = true);
 
-/// Calls `write` with a local path, and uploads the result if `path` is `store:NAME`. Returns the
-/// name to report: `path` itself, or `store:NAME@VERSION`.
+/// Calls `write` with a local path, and uploads the result if `path` is `store:NAME` or
+/// `s3://BUCKET/KEY`. Returns the name to report: `path` itself, or `store:NAME@VERSION`.
 std::string save_output(const std::string& path,
                         CoordinatorClient& link,
                         const Console& console,

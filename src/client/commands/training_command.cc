@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "api/local/own_buckets.h"
 #include "base/error.h"
 #include "base/processors.h"
 #include "base/program/exit_code.h"
@@ -151,6 +152,9 @@ class TrainCommand {
       return backbone;
     };
     all.threads = threads();
+    if (request_.is_local) {
+      all.buckets = pipeline::own_buckets();
+    }
     all.check_files = [this](const pipeline::DataFiles& files) { check_outputs(request_, files); };
     return all;
   }
@@ -204,7 +208,7 @@ class TrainCommand {
     if (path == request_.output) {
       static_cast<void>(save_final_model(model));
     } else {
-      exchange::write_model_file(path, model);
+      save_output(path, link_, console_, model);
     }
   } catch (const Error& error) {
     const std::optional<std::filesystem::path> kept = write_model_to_temp(model);
@@ -286,7 +290,8 @@ class TrainCommand {
     }
     progress_.finish();
     if (is_preparing(job->status)) {
-      return end_without_plan(*job, !training.inputs.empty());
+      return end_without_plan(
+          *job, !training.inputs.empty() || std::ranges::any_of(request_.tables, is_s3_url));
     }
     const pipeline::TrainingJob planned = fetch_plan(link_, request_.job);
     try {
@@ -430,13 +435,15 @@ int run(const TrainRequest& request, CoordinatorClient& link, const Console& con
   return TrainCommand(request, link, console).run();
 }
 
-bool reads_data_here(const TrainRequest& request) {
-  const auto is_local = [](const std::string& path) {
-    return !path.empty() && !is_store_path(path);
+bool needs_local_copy(const TrainRequest& request, const std::string& path) {
+  if (is_web_url(path) || request.is_local) {
+    return !is_s3_url(path);
+  }
+  const auto is_local = [](const std::string& table) {
+    return !table.empty() && !is_remote_output(table);
   };
-  return request.is_local ||
-         (!request.columns.ignored.empty() &&
-          (is_local(request.validation) || std::ranges::any_of(request.tables, is_local)));
+  return !request.columns.ignored.empty() &&
+         (is_local(request.validation) || std::ranges::any_of(request.tables, is_local));
 }
 
 }  // namespace gradmill::client

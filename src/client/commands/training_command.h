@@ -13,8 +13,9 @@ namespace gradmill::client {
 /// cannot be submitted or followed.
 [[nodiscard]] int run(const TrainRequest& request, CoordinatorClient& link, const Console& console);
 
-/// Returns whether stored tables must be downloaded. A job on a cluster reads them itself, unless
-/// they are joined with local tables whose ignored columns must stay on this machine.
-[[nodiscard]] bool reads_data_here(const TrainRequest& request);
+/// Returns whether one of the request's inputs must be on this machine. Local training reads
+/// buckets in place, and a cluster also reads its stored files, unless ignored columns of local
+/// tables must be found in them.
+[[nodiscard]] bool needs_local_copy(const TrainRequest& request, const std::string& path);
 
 }  // namespace gradmill::client

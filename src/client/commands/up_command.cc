@@ -69,6 +69,7 @@ std::vector<std::string> coordinator_arguments(const UpRequest& request,
   if (!request.state_directory.empty()) {
     words.insert(words.end(), {"--state-dir", request.state_directory});
   }
+  words.insert(words.end(), request.bucket_options.begin(), request.bucket_options.end());
   return words;
 }
 
@@ -223,6 +224,14 @@ std::optional<Request> parse_up(const std::vector<std::string>& words) {
               "DIR",
               "",
               "directory for data, jobs and models (default: ~/.local/state/gradmill)")
+      .option("--allow-read",
+              "LIST",
+              std::nullopt,
+              "s3://BUCKET[/PREFIX] URLs below which jobs may read data")
+      .option("--allow-write",
+              "LIST",
+              std::nullopt,
+              "s3://BUCKET[/PREFIX] URLs below which jobs may write predictions")
       .flag("--no-open", "do not open the web UI in a browser");
   add_coordinator_option(line);
   add_common_options(line);
@@ -259,6 +268,11 @@ std::optional<Request> parse_up(const std::vector<std::string>& words) {
   request.nodes = given->given("--nodes") ? static_cast<int>(given->integer("--nodes", 1, 64)) : 0;
   if (given->given("--state-dir")) {
     request.state_directory = std::filesystem::absolute(given->text("--state-dir"));
+  }
+  for (const std::string option : {"--allow-read", "--allow-write"}) {
+    if (given->given(option)) {
+      request.bucket_options.push_back(option + '=' + given->text(option));
+    }
   }
   request.opens_browser = !given->flag("--no-open");
   return request;

@@ -9,6 +9,7 @@
 
 #include "client/files/download.h"
 #include "client/files/model_argument.h"
+#include "client/link/cluster_buckets.h"
 #include "client/link/lookups.h"
 #include "pipeline/embed/backbone_source.h"
 #include "protocol/model_name.h"
@@ -97,6 +98,7 @@ pipeline::Resolvers cluster_resolvers(CoordinatorClient& link,
     return open_stored_files(link, directory_downloads(link, {.prefix = prefix}, ""));
   };
   resolvers.stored_blob = [&link](const BlobRef& chunk) { return link.get_blob(chunk); };
+  resolvers.buckets = std::make_shared<ClusterBuckets>(link);
   resolvers.backbone = [&link, options](const std::string& name) {
     return pipeline::registered_backbone(resolve_backbone(link, name, options));
   };

@@ -2,6 +2,8 @@
 
 #include <set>
 
+#include "blob/s3_buckets.h"
+#include "client/link/cluster_buckets.h"
 #include "pipeline/read/item_set.h"
 #include "table/read/array_table.h"
 #include "table/read/partitions.h"
@@ -49,20 +51,26 @@ std::vector<FileDownload> input_downloads(CoordinatorClient& link,
 
 }  // namespace
 
-std::filesystem::path staged_path(const std::filesystem::path& directory, const std::string& name) {
-  const std::filesystem::path parent = directory / table::partition_directories(name);
-  std::error_code failure;  // Writing the file reports it.
-  std::filesystem::create_directories(parent, failure);
-  return parent / std::filesystem::path(name).filename();
-}
-
 InputCopy download_input(CoordinatorClient& link,
                          const std::string& reference,
                          const std::filesystem::path& directory,
-                         const TransferCallback& on_progress) {
+                         const pipeline::UrlCopyOptions& options,
+                         bool has_cluster) {
+  if (pipeline::is_url(reference)) {
+    blob::S3Buckets own;
+    ClusterBuckets of_cluster(link);
+    const bool is_relayed = is_s3_url(reference) && has_cluster && !own.has_credentials();
+    return {
+        pipeline::url_label(reference),
+        pipeline::copy_url(
+            reference, is_relayed ? static_cast<Buckets&>(of_cluster) : own, directory, options),
+        {}};
+  }
   const FileRef source = resolve_input(link, reference);
-  const std::string path = staged_path(directory, source.name);
-  return {source, path, download_files(link, input_downloads(link, source, path), on_progress)};
+  const std::string path = pipeline::staged_path(directory, source.name);
+  return {std::string(kStoreScheme) + source.text(),
+          path,
+          download_files(link, input_downloads(link, source, path), options.on_progress)};
 }
 
 void drop_unread_files(std::vector<FileRef>& files,

@@ -5,33 +5,35 @@
 #include <string>
 #include <vector>
 
+#include "api/local/url_input.h"
 #include "client/files/download.h"
 #include "pipeline/predict/prediction_input.h"
+#include "protocol/file_name.h"
 
 namespace gradmill::client {
 
-/// Returns the path below `directory` for a copy of the stored file `name`, and creates its parent.
-///
-/// The copy keeps its base name, which determines file formats and default model names, and its
-/// partition directories, which hold values.
-[[nodiscard]] std::filesystem::path staged_path(const std::filesystem::path& directory,
-                                                const std::string& name);
-
 /// The result of download_input().
 struct InputCopy {
-  FileRef source;                     ///< Its version is 0 for a directory.
+  std::string name;                   ///< `store:NAME[@VERSION]`, or a url_label().
   std::string path;                   ///< The local file or directory.
-  std::vector<wire::FileInfo> files;  ///< The versions that were read.
+  std::vector<wire::FileInfo> files;  ///< The versions of stored files that were read.
 };
 
-/// Copies the stored file or directory `reference` below `directory`.
+/// Returns whether download_input() takes `path`.
+[[nodiscard]] inline bool is_remote_input(std::string_view path) {
+  return path.starts_with(kStoreScheme) || pipeline::is_url(path);
+}
+
+/// Copies the stored file or directory, or the URL, `reference` below `directory`. Without AWS
+/// credentials of its own, this process reads buckets through the cluster, if it `has_cluster`.
 ///
 /// IDX images come with their label file, and a directory comes without its hidden files. Throws
-/// Error(kNotFound) if nothing matches, and the errors of download_files().
+/// Error(kNotFound) if nothing matches, and the errors of download_files() and copy_url().
 [[nodiscard]] InputCopy download_input(CoordinatorClient& link,
                                        const std::string& reference,
                                        const std::filesystem::path& directory,
-                                       const TransferCallback& on_progress = {});
+                                       const pipeline::UrlCopyOptions& options = {},
+                                       bool has_cluster = true);
 
 /// If `copy` is a directory, removes from `files` those of its files from which `model` has not
 /// read `input`. `source` is its `store:` path, with which the names of images must also start.

@@ -118,19 +118,4 @@ void PartialFile::commit() {
   temporary_.clear();
 }
 
-StagingDirectory::StagingDirectory() {
-  std::error_code failure;
-  std::string path = std::filesystem::temp_directory_path(failure) / "gradmill-XXXXXX";
-  if (failure || ::mkdtemp(path.data()) == nullptr) {
-    const int number = failure ? failure.value() : errno;
-    throw io_error("the temporary directory (TMPDIR)", "written", number);
-  }
-  path_ = path;
-}
-
-StagingDirectory::~StagingDirectory() {
-  std::error_code ignored;
-  std::filesystem::remove_all(path_, ignored);
-}
-
 }  // namespace gradmill::client

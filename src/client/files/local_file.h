@@ -47,18 +47,4 @@ class PartialFile {
   std::filesystem::path temporary_;  // Empty after commit().
 };
 
-/// A private directory in TMPDIR, which the destructor deletes with its contents.
-class StagingDirectory {
- public:
-  StagingDirectory();
-  StagingDirectory(const StagingDirectory&) = delete;
-  StagingDirectory& operator=(const StagingDirectory&) = delete;
-  ~StagingDirectory();
-
-  [[nodiscard]] const std::filesystem::path& path() const { return path_; }
-
- private:
-  std::filesystem::path path_;
-};
-
 }  // namespace gradmill::client

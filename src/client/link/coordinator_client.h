@@ -53,6 +53,11 @@ template <>
 inline constexpr std::chrono::milliseconds kDeadline<wire::CollectGarbageRequest>{30'000};
 template <>
 inline constexpr std::chrono::milliseconds kDeadline<wire::SetSchedulingRequest>{30'000};
+// These calls wait for an S3 service, with retries.
+template <>
+inline constexpr std::chrono::milliseconds kDeadline<wire::ListObjectsRequest>{60'000};
+template <>
+inline constexpr std::chrono::milliseconds kDeadline<wire::ReadObjectRequest>{60'000};
 // These calls fan out to all nodes, some of which may time out.
 template <>
 inline constexpr std::chrono::milliseconds kDeadline<wire::SetFaultsRequest>{30'000};

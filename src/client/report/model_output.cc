@@ -61,7 +61,7 @@ Descriptor lock_parent_directory(const std::filesystem::path& output) {
 
 std::filesystem::path partial_model_path(const std::filesystem::path& output) {
   std::error_code failure;
-  if (!is_store_path(output.native()) &&
+  if (!is_remote_output(output.native()) &&
       (std::filesystem::file_size(output, failure) == 0 || failure)) {
     return output;
   }

@@ -27,7 +27,7 @@ void check_guarded_output(const std::string& path);
 [[nodiscard]] Descriptor lock_parent_directory(const std::filesystem::path& output);
 
 /// Chooses a path for a partially trained model that overwrites nothing: `output` if that is absent
-/// or empty, otherwise an unused sibling such as NAME.partial.safetensors. A `store:` path always
+/// or empty, otherwise an unused sibling such as NAME.partial.safetensors. A remote path always
 /// gets the sibling, so that a partial model never becomes the newest version of `output`.
 [[nodiscard]] std::filesystem::path partial_model_path(const std::filesystem::path& output);
 

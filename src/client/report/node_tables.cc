@@ -43,8 +43,11 @@ std::string runtimes_text(const wire::NodeStatus& node) {
   return fmt::to_string(fmt::join(libraries, ", "));
 }
 
-/// A fault takes precedence over an incomplete sandbox, which does not stop the node.
+/// A fault takes precedence over the problems that do not stop the node.
 std::string node_problem_text(const wire::NodeStatus& node) {
+  if (node.status_message.empty() && !node.relay_reason.empty()) {
+    return "the coordinator relays its data: " + node.relay_reason;
+  }
   return !node.status_message.empty() || node.sandbox_missing.empty()
              ? node.status_message
              : fmt::format("incomplete sandbox: no {}", fmt::join(node.sandbox_missing, " or "));

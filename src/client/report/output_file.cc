@@ -7,6 +7,7 @@
 
 #include "base/durable_file.h"
 #include "base/error.h"
+#include "blob/s3_buckets.h"
 #include "client/request/store_path.h"
 #include "table/read/array_table.h"
 #include "table/read/read_table.h"
@@ -46,6 +47,20 @@ void check_writable(const std::string& option, const std::string& path) {
   }
   if (is_store_path(path)) {
     static_cast<void>(parse_store_destination(path));
+    return;
+  }
+  if (is_web_url(path)) {
+    throw invalid_input(
+        option + ": a web address cannot be written; use a file, store:NAME or s3://BUCKET/KEY");
+  }
+  if (is_s3_url(path)) {
+    blob::S3Buckets buckets;
+    static_cast<void>(S3Url::parse(path));
+    require_input(buckets.has_credentials(),
+                  option + ": writing to " + path +
+                      " requires AWS credentials; set AWS_PROFILE or the AWS_* variables, or let a "
+                      "job write predictions with job submit predict");
+    check_empty_prefix(buckets, path);
     return;
   }
   const std::string fault = unwritable_reason(path);

@@ -21,10 +21,11 @@ program::CommandLine predict_command_line() {
       .option("--row", "LIST", std::nullopt, "predict one row of comma-separated values")
       .option("--text", "TEXT", std::nullopt, "predict one text")
       .option("--file", "FILE", std::nullopt, "same as <file> (default: stdin)")
-      .option("--output",
-              "FILE",
-              "",
-              "write the predictions as CSV, or to a .parquet file; - is stdout")
+      .option(
+          "--output",
+          "FILE",
+          "",
+          "write the predictions as CSV, to a .parquet file or to s3://BUCKET/PREFIX/; - is stdout")
       .flag("--labelled", "the input includes the label column; also report metrics");
   add_row_options(line);
   add_top_option(line);

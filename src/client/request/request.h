@@ -276,6 +276,7 @@ struct UpRequest : CommonRequest {
   std::optional<std::uint16_t> http_port;
   int nodes = 0;                ///< The number of nodes; 0 derives it from the core count.
   std::string state_directory;  ///< The state directory; empty selects the per-user default.
+  std::vector<std::string> bucket_options;  ///< For the coordinator.
   bool opens_browser = true;
 };
 

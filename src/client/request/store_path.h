@@ -4,6 +4,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/buckets.h"
 #include "base/error.h"
 #include "protocol/file_name.h"
 
@@ -12,6 +13,11 @@ namespace gradmill::client {
 /// Returns whether an input or output path refers to the file store.
 [[nodiscard]] inline bool is_store_path(std::string_view path) {
   return path.starts_with(kStoreScheme);
+}
+
+/// Returns whether an output path refers to the file store or a bucket.
+[[nodiscard]] inline bool is_remote_output(std::string_view path) {
+  return is_store_path(path) || is_s3_url(path);
 }
 
 /// Returns the name of `file`. Throws Error(kInvalidInput) with `reason` if it has a version.

@@ -72,7 +72,7 @@ std::optional<Request> parse_predict_file(const Words& words) {
               "FILE",
               "",
               "write the predictions to a .csv, .parquet or text file; - prints CSV; the job "
-              "writes store:NAME itself, also with --no-wait")
+              "writes store:NAME or s3://BUCKET/PREFIX/ itself, also with --no-wait")
       .flag("--no-wait", "return after submitting; see " + program_name() + " job follow");
   add_row_options(line);
   add_top_option(line);
@@ -100,10 +100,10 @@ std::optional<Request> parse_predict_file(const Words& words) {
   }
   request.output = arguments->text("--output");
   request.wait = !arguments->flag("--no-wait");
-  if (!request.wait && arguments->given("--output") && !is_store_path(request.output)) {
+  if (!request.wait && arguments->given("--output") && !is_remote_output(request.output)) {
     throw invalid_input(
         "--output conflicts with --no-wait, unless it is a stored file such as "
-        "store:predictions.csv");
+        "store:predictions.csv, or s3://BUCKET/PREFIX/");
   }
   request.rows = read_row_options(*arguments);
   for (const std::string option : {"--interval", "--threshold"}) {

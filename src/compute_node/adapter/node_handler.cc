@@ -8,6 +8,7 @@
 #include <wire/NodeService.h>
 
 #include "base/error.h"
+#include "compute_node/worker/blob_transfer.h"
 #include "net/rpc/blob_transfer.h"
 #include "net/rpc/server.h"
 #include "protocol/items.h"
@@ -29,8 +30,11 @@ std::chrono::milliseconds wait_from(std::int32_t wait_ms) {
 /// Serves one connection.
 class NodeHandler final : public wire::NodeServiceIf {
  public:
-  NodeHandler(const NodeParts& parts, std::optional<std::string> refusal)
+  NodeHandler(const NodeParts& parts,
+              blob::PresignedTransfers& http,
+              std::optional<std::string> refusal)
       : worker_(parts.worker),
+        http_(http),
         models_(parts.worker.models()),
         faults_(parts.faults),
         refusal_(std::move(refusal)),
@@ -72,6 +76,7 @@ class NodeHandler final : public wire::NodeServiceIf {
         worker_.release(fence, *current_attempt_);
       }
       current_attempt_ = attempt.id;
+      transfer_.reset();
       return wire::to_wire(
           with_faults(worker_.run(fence, std::move(attempt), wait_from(request.wait_ms))));
     });
@@ -91,6 +96,7 @@ class NodeHandler final : public wire::NodeServiceIf {
   void cancelTask(wire::CancelTaskResponse& response,
                   const wire::CancelTaskRequest& request) override {
     gate_.check();
+    transfer_.reset();
     wire::translate(
         [&] { worker_.cancel(wire::fence_from(request.fence), wire::task_from(request.task)); });
     response.task = request.task;
@@ -121,12 +127,31 @@ class NodeHandler final : public wire::NodeServiceIf {
 
   void putBlob(wire::PutBlobResponse& response, const wire::PutBlobRequest& request) override {
     gate_.check();
-    wire::translate([&] {
-      worker_.note_upload(wire::fence_from(request.fence),
-                          wire::digest_from(request.blob.digest, "the blob"));
-    });
+    const auto name = [&] {
+      return wire::digest_from(request.__isset.name ? request.name : request.blob.digest,
+                               "the blob");
+    };
+    wire::translate([&] { worker_.note_upload(wire::fence_from(request.fence), name()); });
     receive(blob_receiver_, response, request, [&](const Blob& blob) {
-      worker_.put_blob(wire::fence_from(request.fence), blob);
+      worker_.put_blob(wire::fence_from(request.fence), {{name(), blob.ref.bytes}, blob.bytes});
+    });
+  }
+
+  void transferBlobs(wire::TransferResponse& response,
+                     const wire::TransferRequest& request) override {
+    gate_.check();
+    wire::translate([&] {
+      const Fence fence = wire::fence_from(request.fence);
+      worker_.admit(fence);
+      if (!request.blobs.empty()) {
+        transfer_.emplace(worker_, http_, fence, wire::transfer_from(request));
+      }
+      if (!transfer_) {
+        throw Error(ErrorCode::kNotFound, "lost the transfer with the connection");
+      }
+      const TransferResponse state = transfer_->poll(wait_from(request.wait_ms));
+      response.has_ended = state.has_ended;
+      response.failure = state.failure;
     });
   }
 
@@ -172,7 +197,8 @@ class NodeHandler final : public wire::NodeServiceIf {
       const Blob blob = worker_.get_blob(fence, wire::blob_from(request.blob, "the blob"));
       wire::fill_chunk(response, request, blob);
       if (current_attempt_ &&
-          static_cast<std::uint64_t>(request.offset) + response.data.size() == blob.ref.bytes) {
+          static_cast<std::uint64_t>(request.offset) + response.data.size() == blob.ref.bytes &&
+          worker_.note_delivery(fence, *current_attempt_, blob.ref.digest)) {
         worker_.release(fence, *current_attempt_);
       }
       if (bit_to_flip_) {
@@ -214,6 +240,7 @@ class NodeHandler final : public wire::NodeServiceIf {
   }
 
   Worker& worker_;
+  blob::PresignedTransfers& http_;
   ModelCache& models_;
   faults::FaultInjector* const faults_;
   std::optional<TaskId> current_attempt_;
@@ -225,6 +252,7 @@ class NodeHandler final : public wire::NodeServiceIf {
   rpc::BlobReceiver model_receiver_;
   rpc::BlobReceiver rows_receiver_{kItemRecordBytesMax, &worker_.blobs()};
   Blob uploaded_rows_;  // For the next task or prediction.
+  std::optional<BlobTransfer> transfer_;
 };
 
 class HandlerFactory final : public wire::NodeServiceIfFactory {
@@ -236,7 +264,7 @@ class HandlerFactory final : public wire::NodeServiceIfFactory {
         coordinators_(std::move(coordinators)),
         same_account_only_(same_account_only) {}
   wire::NodeServiceIf* getHandler(const apache::thrift::TConnectionInfo& connection) override {
-    return std::make_unique<NodeHandler>(parts_(), refusal(connection)).release();
+    return std::make_unique<NodeHandler>(parts_(), http_, refusal(connection)).release();
   }
   void releaseHandler(wire::NodeServiceIf* handler) override {
     const std::unique_ptr<wire::NodeServiceIf> owner(handler);
@@ -263,6 +291,7 @@ class HandlerFactory final : public wire::NodeServiceIfFactory {
   const std::function<NodeParts()> parts_;
   const std::shared_ptr<const rpc::AllowedNames> coordinators_;
   const bool same_account_only_;
+  blob::PresignedTransfers http_;
 };
 
 }  // namespace
@@ -276,8 +305,14 @@ std::shared_ptr<apache::thrift::TProcessorFactory> make_node_handlers(
 }
 
 bool is_task_call(std::string_view method) {
-  constexpr std::array<std::string_view, 7> kTaskCalls = {
-      "runTask", "pollTask", "putBlob", "getBlob", "predictRows", "putModel", "putRows"};
+  constexpr std::array<std::string_view, 8> kTaskCalls = {"runTask",
+                                                          "pollTask",
+                                                          "putBlob",
+                                                          "getBlob",
+                                                          "predictRows",
+                                                          "putModel",
+                                                          "putRows",
+                                                          "transferBlobs"};
   return std::find(kTaskCalls.begin(), kTaskCalls.end(), method) != kTaskCalls.end();
 }
 

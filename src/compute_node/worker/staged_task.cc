@@ -2,13 +2,20 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 
+#include "base/buckets.h"
 #include "base/error.h"
+#include "blob/s3_signature.h"
 
 namespace gradmill::node {
 
-StagedTask::StagedTask(TaskKey key, TaskInput input, NodeCaches& caches)
-    : key_(key), input_(std::move(input)), caches_(caches), shard_{input_.shard, nullptr} {
+StagedTask::StagedTask(const TaskRequest& request, NodeCaches& caches)
+    : key_(request.id.key()),
+      stores_payloads_(request.stores_payloads),
+      input_(request.input),
+      caches_(caches),
+      shard_{input_.shard, nullptr} {
   if (input_.is_inference()) {
     model_ = caches_.models.find(input_.weights.ref.digest);
   } else if (input_.rule != nullptr || input_.learner != nullptr) {
@@ -35,15 +42,26 @@ std::vector<Blob*> StagedTask::needed_blobs() {
   return blobs;
 }
 
+SharedBytes StagedTask::find_cached(const Blob& blob) {
+  if (const std::optional<Blob> cached = caches_.blobs.find(blob.ref.digest)) {
+    return cached->bytes;
+  }
+  const std::optional<Blob> whole =
+      blob.origin != nullptr ? caches_.blobs.find(blob.origin->whole.digest) : std::nullopt;
+  if (!whole || whole->ref != blob.origin->whole) {
+    return nullptr;
+  }
+  return slice_of(wholes_.emplace_back(*whole), blob.origin->offset, blob.ref).bytes;
+}
+
 std::vector<Digest> StagedTask::gather() {
   std::vector<Digest> missing;
+  std::set<Digest> seen;
   for (Blob* const blob : needed_blobs()) {
-    if (blob->bytes != nullptr) {
-      continue;
+    if (blob->bytes == nullptr) {
+      blob->bytes = find_cached(*blob);
     }
-    if (const std::optional<Blob> cached = caches_.blobs.find(blob->ref.digest)) {
-      *blob = *cached;
-    } else if (std::ranges::count(missing, blob->ref.digest) == 0) {
+    if (blob->bytes == nullptr && seen.insert(blob->ref.digest).second) {
       missing.push_back(blob->ref.digest);
     }
   }
@@ -51,7 +69,11 @@ std::vector<Digest> StagedTask::gather() {
 }
 
 job::RunResult StagedTask::run(job::TaskRunner& runner, const job::TaskControl& control) {
-  for (const Blob* const blob : needed_blobs()) {
+  std::vector<Blob*> inputs = needed_blobs();
+  for (Blob& whole : wholes_) {
+    inputs.push_back(&whole);
+  }
+  for (const Blob* const blob : inputs) {
     if (!caches_.blobs.verify(*blob)) {  // That evicts the blob, so the next attempt uploads it.
       caches_.samples.erase(sample_key_);
       throw Error(ErrorCode::kFailed,
@@ -71,7 +93,28 @@ job::RunResult StagedTask::run(job::TaskRunner& runner, const job::TaskControl& 
   if (input_.is_resumable()) {
     update_fit_caches(outcome);
   }
+  for (const Blob& attachment : input_.attachments) {
+    if (attachment.origin != nullptr) {  // Only one task reads a slice.
+      caches_.blobs.erase(attachment.ref.digest);
+    }
+  }
+  finish_payloads(outcome.result.payloads);
   return outcome;
+}
+
+void StagedTask::finish_payloads(std::vector<Payload>& payloads) {
+  for (Payload& payload : payloads) {
+    hash_payload(payload);
+    if (stores_payloads_) {
+      payload.md5 = blob::content_md5(*payload.blob.bytes);
+    }
+    try {
+      if (stores_payloads_ || input_.operation == Operation::kStage) {
+        payload.blob = caches_.blobs.put(payload.blob);
+      }
+    } catch (const CacheError&) {  // A task that needs it downloads it again.
+    }
+  }
 }
 
 PreparedShardPtr StagedTask::decoded_shard() {

@@ -1,6 +1,7 @@
 #include "compute_node/worker/worker.h"
 
 #include <algorithm>
+#include <set>
 #include <stop_token>
 #include <tuple>
 #include <utility>
@@ -31,7 +32,7 @@ bool is_same_work(const TaskRequest& a, const TaskRequest& b) {
                       input.shard,
                       input.batch ? input.batch->values : std::string_view());
   };
-  return content(a) == content(b) &&
+  return content(a) == content(b) && a.stores_payloads == b.stores_payloads &&
          std::ranges::equal(a.input.attachments, b.input.attachments, {}, &Blob::ref, &Blob::ref);
 }
 
@@ -42,6 +43,19 @@ std::vector<Blob> take_inline_blobs(TaskInput& input, BlobCache& cache) {
     if (blob != nullptr && blob->bytes != nullptr) {
       blobs.push_back({blob->ref, cache.hold(std::exchange(blob->bytes, nullptr))});
     }
+  }
+  return blobs;
+}
+
+/// Returns the blobs of a result that its response does not carry.
+std::map<Digest, Blob> detached_blobs(const TaskResult& result) {
+  std::map<Digest, Blob> blobs;
+  if (result.output.ref.bytes > kInlineBytesMax) {
+    blobs[result.output.ref.digest] = result.output;
+  }
+  for (const Payload& payload :
+       are_inline(result.payloads) ? std::span<const Payload>() : result.payloads) {
+    blobs[payload.blob.ref.digest] = payload.blob;
   }
   return blobs;
 }
@@ -71,7 +85,7 @@ void sleep_unless_stopped(Duration duration, const std::stop_token& stop) {
 struct Worker::Attempt {
   Attempt(TaskRequest task_request, NodeCaches& caches)
       : request(std::move(task_request)),
-        task(std::in_place, request.id.key(), request.input, caches),
+        task(std::in_place, request, caches),
         response{.task = request.id, .state = TaskState::kMissing} {}
 
   [[nodiscard]] bool is_staging() const { return response.state == TaskState::kMissing; }
@@ -85,7 +99,9 @@ struct Worker::Attempt {
   // Guarded by the worker's mutex.
   TaskResponse response;
   TimePoint used_at{};
-  bool is_delivered = false;  // A response has carried the whole result.
+  std::map<Digest, Blob> detached;  // See detached_blobs().
+  std::set<Digest> delivered;       // Of those.
+  bool is_delivered = false;        // The whole result has left the node.
 };
 
 Worker::Worker(WorkerOptions options, LoadSimulation load)
@@ -234,7 +250,7 @@ TaskResponse Worker::await(Lock& lock, Attempt& attempt, Duration wait) {
     return {.task = attempt.request.id, .state = TaskState::kCancelled};
   }
   attempt.is_delivered = !attempt.is_staging() && !attempt.is_running() &&
-                         attempt.response.result.output.ref.bytes <= kInlineBytesMax;
+                         attempt.delivered.size() == attempt.detached.size();
   if (leaving_) {
     changed_.notify_all();
   }
@@ -302,13 +318,34 @@ void Worker::put_blob(const Fence& fence, const Blob& blob) {
 Blob Worker::get_blob(const Fence& fence, const BlobRef& blob) {
   const Lock lock = enter(fence);
   for (const auto& [id, attempt] : attempts_) {
-    if (const Blob& output = attempt->response.result.output;
-        output.bytes != nullptr && output.ref == blob) {
+    if (const auto found = attempt->detached.find(blob.digest);
+        found != attempt->detached.end() && found->second.ref == blob) {
       attempt->used_at = options_.now();
-      return output;
+      return found->second;
     }
   }
   throw Error(ErrorCode::kNotFound, fmt::format("the blob {} was not found", blob.digest.hex()));
+}
+
+bool Worker::note_delivery(const Fence& fence, const TaskId& id, const Digest& blob) {
+  const Lock lock = enter(fence);
+  const AttemptPtr attempt = find(id);
+  if (attempt == nullptr || !attempt->detached.contains(blob)) {
+    return false;
+  }
+  attempt->delivered.insert(blob);
+  attempt->is_delivered = attempt->delivered.size() == attempt->detached.size();
+  if (leaving_) {
+    changed_.notify_all();
+  }
+  return attempt->is_delivered;
+}
+
+void Worker::note_transfer(const Fence& fence, const TaskId& id) {
+  const Lock lock = enter(fence);
+  if (const AttemptPtr attempt = find(id)) {
+    attempt->used_at = options_.now();
+  }
 }
 
 void Worker::tick() {
@@ -389,6 +426,7 @@ void Worker::run_slot() {
     }
     attempt->task.reset();
     lock.lock();
+    attempt->detached = detached_blobs(response.result);
     attempt->response = std::move(response);
     --busy_slots_;
     changed_.notify_all();

@@ -84,8 +84,12 @@ class Worker {
   void note_upload(const Fence& fence, const Digest& blob);
   /// Caches an uploaded blob and pins it for the attempts that wait for it.
   void put_blob(const Fence& fence, const Blob& blob);
-  /// Returns the output of an attempt. Throws Error(kNotFound).
+  /// Returns the output or a payload of an attempt. Throws Error(kNotFound).
   [[nodiscard]] Blob get_blob(const Fence& fence, const BlobRef& blob);
+  /// Records that such a blob has left the node. Returns whether the attempt's whole result has.
+  bool note_delivery(const Fence& fence, const TaskId& id, const Digest& blob);
+  /// Records that a transfer for an attempt is in progress, so that the attempt does not expire.
+  void note_transfer(const Fence& fence, const TaskId& id);
   [[nodiscard]] BlobCache& blobs() noexcept { return caches_.blobs; }
   [[nodiscard]] ModelCache& models() noexcept { return caches_.models; }
 

@@ -55,6 +55,8 @@ constexpr auto kCalls = std::to_array<CallRule>({
     {"getBlob", Right::kView},  // For results. Input data requires kOperate.
     {"putFileChunk", Right::kOperate},
     {"getFileChunk", Right::kOperate},
+    {"listObjects", Right::kOperate},
+    {"readObject", Right::kOperate},
     {"commitFiles", Right::kOperate},
     {"getFiles", Right::kOperate},
     {"listFiles", Right::kView},

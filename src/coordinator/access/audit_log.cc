@@ -18,6 +18,7 @@ namespace {
 constexpr std::int64_t kAuditChangesKept = 100'000;
 constexpr std::int64_t kAuditBulkChangesKept = 10'000;  // Per user.
 constexpr std::int64_t kAuditOthersKept = 1000;         // Per user and kind.
+constexpr std::size_t kAuditTextBytesMax = 4096;        // Enough for the longest URLs of a job.
 constexpr std::int64_t kAuditEntriesPerHour = 200;
 // Admitted beyond that quota, so that repeating one action cannot hide another.
 constexpr std::int64_t kAuditEntriesPerAction = 10;
@@ -65,7 +66,7 @@ void AuditLog::append_limited(const std::string& partition, wire::AuditEntry ent
 
 void AuditLog::append(const std::string& partition, std::int64_t kept, wire::AuditEntry entry) {
   for (std::string* const text : {&entry.user, &entry.subject, &entry.failure}) {
-    *text = plain_line(plain_line(*text).substr(0, 200));
+    *text = plain_line(plain_line(*text).substr(0, kAuditTextBytesMax));
   }
   const std::lock_guard lock(mutex_);
   entry.time = last_ms_ = std::max(last_ms_ + 1, wall_now_ms());

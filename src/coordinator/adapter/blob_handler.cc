@@ -2,6 +2,9 @@
 
 #include <utility>
 
+#include "base/checksum.h"
+#include "protocol/file_name.h"
+#include "wire/file_convert.h"
 #include "wire/wire_convert.h"
 
 namespace gradmill::coordinator {
@@ -55,6 +58,38 @@ void BlobHandler::getBlob(wire::GetBlobResponse& response, const wire::GetBlobRe
     if (static_cast<std::uint64_t>(response.offset) + response.data.size() >= ref.bytes) {
       download_.reset();
     }
+  });
+}
+
+void BlobHandler::audit_url(const char* action, const std::string& url) {
+  if (audited_url_.empty() || !is_within(url, audited_url_)) {
+    session_.record_change(action, audited_url_ = url);
+  }
+}
+
+void BlobHandler::listObjects(wire::ListObjectsResponse& response,
+                              const wire::ListObjectsRequest& request) {
+  session_.audit_refusal("listObjects", [&] {
+    const ObjectPage page = coordinator_.buckets()->list(request.url, request.cursor);
+    audit_url("listObjects", request.url);
+    for (const ObjectVersion& object : page.objects) {
+      response.objects.push_back(wire::to_wire(object));
+    }
+    response.next_cursor = page.next;
+  });
+}
+
+void BlobHandler::readObject(wire::GetFileChunkResponse& response,
+                             const wire::ReadObjectRequest& request) {
+  session_.audit_refusal("readObject", [&] {
+    const auto bytes = wire::unsigned_from<std::uint64_t>(request.bytes, "the size of the range");
+    require_input(bytes <= kFileChunkBytesMax, "the range is too large");
+    response.data = *coordinator_.buckets()->read(
+        wire::object_from(request.object),
+        wire::unsigned_from<std::uint64_t>(request.offset, "the offset"),
+        bytes);
+    audit_url("readObject", request.object.url);
+    response.checksum = static_cast<std::int64_t>(checksum(response.data));
   });
 }
 

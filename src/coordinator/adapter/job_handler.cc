@@ -15,7 +15,7 @@ namespace gradmill::coordinator {
 
 void JobHandler::submitJob(wire::SubmitJobResponse& response,
                            const wire::SubmitJobRequest& request) {
-  const std::vector<Digest> missing = wire::translate([&] {
+  const std::vector<Digest> missing = session_.audit_refusal("submitJob", [&] {
     const JobSpecification specification = decode_specification(request.specification);
     SubmitOptions options = wire::submit_options_from(request);
     session_.uploads().job =
@@ -24,8 +24,10 @@ void JobHandler::submitJob(wire::SubmitJobResponse& response,
     std::vector<Digest> digests = coordinator_.submissions().submit(
         request.job_id, specification, options, wire::call_from(request.call_id));
     if (digests.empty()) {
+      session_.record_change(
+          "submitJob",
+          subject_of(request) + coordinator_.submissions().bucket_use_text(specification, options));
       session_.uploads() = {};
-      session_.audit("submitJob", request);
     } else {
       session_.uploads().lease.reset();
       session_.uploads().lease =

@@ -5,6 +5,7 @@
 
 #include <wire/NodeService.h>
 
+#include "base/buckets.h"
 #include "base/plain_text.h"
 #include "net/rpc/blob_transfer.h"
 #include "net/rpc/connection.h"
@@ -25,6 +26,7 @@ constexpr std::chrono::milliseconds kCallMargin{3000};
 constexpr std::chrono::milliseconds kNodeChunkDeadline{10'000};
 // After the last chunk, a node verifies the whole blob at no less than this rate.
 constexpr std::uint64_t kVerifiedBytesPerMs = 10'000;
+constexpr std::size_t kFailureBytesMax = 300;
 constexpr std::size_t kNameBytesMax = 128;
 constexpr std::size_t kRuntimeBytesMax = 256;
 static_assert(kCallBytesMax < rpc::kFrameBytesMax, "valid rows must fit into a frame");
@@ -110,9 +112,26 @@ class ThriftNodeLink final : public NodeLink {
   }
 
   void put_blob(const Blob& blob) override {
-    put(blob, [](auto& client, auto& response, const auto& request) {
+    Blob content = blob;
+    if (blob.origin != nullptr && blob.origin->object) {
+      content.ref.digest = sha256(*blob.bytes);
+    }
+    put(content, [&](auto& client, auto& response, auto& request) {
+      if (content.ref != blob.ref) {
+        request.__set_name(wire::to_wire(blob.ref.digest));
+      }
       client.putBlob(response, request);
     });
+  }
+
+  TransferResponse transfer(const TransferRequest& transfer,
+                            std::chrono::milliseconds wait) override {
+    wire::TransferRequest request = wire::to_wire(transfer);
+    request.fence = wire::to_wire(fence_);
+    request.wait_ms = static_cast<std::int32_t>(wait.count());
+    wire::TransferResponse response;
+    call(wait + kNodeChunkDeadline, [&](auto& client) { client.transferBlobs(response, request); });
+    return {response.has_ended, wire::message_from(response.failure).substr(0, kFailureBytesMax)};
   }
 
   void put_model(const Blob& file) override {

@@ -101,8 +101,9 @@ EvaluationData::EvaluationData(const Call& call, const std::string& data_id, std
     : call_(call),
       data_id_(data_id),
       models_(models),
-      file_(data_id.ends_with('/') ? std::nullopt
-                                   : std::optional(call.backend.uploads.open(data_id))),
+      file_(data_id.ends_with('/') || is_s3_url(data_id)
+                ? std::nullopt
+                : std::optional(call.backend.uploads.open(data_id))),
       // The largest reservation admits one evaluation at a time, to bound their CPU and memory.
       reservation_(call.backend.uploads, call.caller(), UINT64_MAX) {}
 
@@ -111,10 +112,12 @@ pipeline::PredictionInput EvaluationData::read(const ServedModel& version,
                                                const std::vector<std::string>& keep) const {
   constexpr std::size_t kEvaluatedOutputsMax = 50'000'000;
   const bool takes_images = version.backbone && version.backbone->input == InputKind::kImage;
-  require_input(file_ || takes_images, version.model + " takes a file, not a folder of images");
+  require_input(file_ || takes_images || is_s3_url(data_id_),
+                version.model + " takes a file, not a folder of images");
   pipeline::PredictionInput input =
-      takes_images ? stored_images(call_.backend.files, data_id_)
-                   : stored_input(call_.backend.uploads, *file_, version, signature, keep);
+      is_s3_url(data_id_) ? bucket_input(call_, data_id_, signature, keep)
+      : takes_images      ? stored_images(call_.backend.files, data_id_)
+                          : stored_input(call_.backend.uploads, *file_, version, signature, keep);
   const std::size_t outputs =
       std::max<std::size_t>(version.layout.outputs(), version.labels.size());
   require_input(input.rows() * outputs * models_ <= kEvaluatedOutputsMax,

@@ -63,6 +63,8 @@ struct Call : rest::Call {
   const rest::Operation* route = nullptr;  ///< Set before the handler runs.
   http::Fields headers{};                  ///< To add to the response.
   std::string subject{};                   ///< For the audit log.
+  /// Follows `subject` in the audit log. If set, even a request that changes nothing is audited.
+  mutable std::string bucket_use{};
 
   /// Reads the body of a modifying request, then calls check_right().
   [[nodiscard]] std::string read_change(std::uint64_t bytes_max);

@@ -65,7 +65,7 @@ class Site final : public http::Handler {
       http::Response response = route.run(call);
       response.headers.insert(response.headers.end(), call.headers.begin(), call.headers.end());
       response.held = std::move(permit);
-      if (route.changes) {
+      if (route.changes || !call.bucket_use.empty()) {
         backend_.audit.add(audit_entry(route, call), right_of(route));
       }
       return response;
@@ -112,6 +112,7 @@ class Site final : public http::Handler {
     entry.subject = call.subject.empty() && !call.path_values.empty()
                         ? call.path_values.front().second
                         : call.subject;
+    entry.subject += call.bucket_use;
     return entry;
   }
 

@@ -4,10 +4,13 @@
 #include <memory>
 
 #include "base/lru_cache.h"
+#include "base/plain_text.h"
 #include "coordinator/api/job_submission.h"
 #include "pipeline/read/blob_files.h"
 #include "pipeline/read/idx_images.h"
+#include "pipeline/split/stage_runner.h"
 #include "table/read/array_table.h"
+#include "table/read/read_table.h"
 
 namespace gradmill::coordinator::web {
 namespace {
@@ -72,6 +75,17 @@ pipeline::ItemSet stored_idx_images(FileStore& store,
     }
   }
   return pipeline::read_idx_images(images.name, files);
+}
+
+pipeline::PredictionInput table_rows(table::Table table,
+                                     const std::string& name,
+                                     const model::Signature& signature,
+                                     const std::vector<std::string>& keep) {
+  signature.check_encoded_size(table.rows(), kEncodedBytesMax);
+  if (signature.takes_items()) {
+    check_item_count(table.rows());
+  }
+  return pipeline::identified_table_input(signature, std::move(table), name, keep);
 }
 
 }  // namespace
@@ -163,12 +177,56 @@ pipeline::PredictionInput stored_input(const Uploads& uploads,
   if (limit > 0 || !pipeline::reads_table_rows(version, file.info.name)) {
     return stored_texts(uploads, file, signature, limit);
   }
-  table::Table table = uploads.read(file, pipeline::input_read_options(signature, {}, keep));
-  signature.check_encoded_size(table.rows(), kEncodedBytesMax);
-  if (signature.takes_items()) {
-    check_item_count(table.rows());
+  return table_rows(uploads.read(file, pipeline::input_read_options(signature, {}, keep)),
+                    file.info.name,
+                    signature,
+                    keep);
+}
+
+table::Table read_bucket_table(const Call& call,
+                               const std::string& url,
+                               const table::ReadOptions& options,
+                               std::uint64_t enough_bytes) {
+  Buckets& buckets = *call.backend.coordinator.buckets();
+  pipeline::LocalStageRunner runner(1, {}, loader_of({}), &buckets);
+  pipeline::FileContents contents;
+  for (const ObjectVersion& object : list_objects(buckets, url)) {
+    contents[object.url] = runner.add_object(object);
   }
-  return pipeline::identified_table_input(signature, std::move(table), file.info.name, keep);
+  call.bucket_use = " reads " + url;
+  const std::uint64_t bytes_max = call.backend.uploads.bytes_max();
+  const pipeline::BlobFiles files(contents, runner.loader(), bytes_max);
+  const std::vector<std::string> paths = table::list_table_files(without_final_slash(url), files);
+  std::size_t count = 0;
+  for (std::uint64_t bytes = 0; count < paths.size() && bytes < enough_bytes; ++count) {
+    bytes += content_size(contents.at(paths[count]));
+    require_input(bytes <= bytes_max,
+                  plain_line(url) +
+                      " exceeds the coordinator's --max-table-bytes; name a part of it, or use the "
+                      "command line");
+  }
+  table::Table table = table::read_table(std::span(paths).first(count), options, files);
+  if (count < paths.size()) {
+    table.notes.push_back(
+        {.code = "sampled",
+         .message = fmt::format("this describes the first {} of {} files; training reads them all",
+                                count,
+                                paths.size())});
+  }
+  return table;
+}
+
+pipeline::PredictionInput bucket_input(const Call& call,
+                                       const std::string& url,
+                                       const model::Signature& signature,
+                                       const std::vector<std::string>& keep) {
+  require_input(
+      !signature.backbone || signature.backbone->input != InputKind::kImage,
+      "the coordinator reads only tables from buckets; for images, use the command line or Python");
+  return table_rows(read_bucket_table(call, url, pipeline::input_read_options(signature, {}, keep)),
+                    url,
+                    signature,
+                    keep);
 }
 
 }  // namespace gradmill::coordinator::web

@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <string>
 
+#include "coordinator/api/route.h"
 #include "coordinator/api/uploads.h"
 #include "pipeline/predict/prediction_input.h"
 
@@ -34,6 +35,21 @@ namespace gradmill::coordinator::web {
                                                      const model::Signature& signature,
                                                      const std::vector<std::string>& keep,
                                                      std::size_t limit = 0);
+
+/// Parses the table at an `s3://` URL, and has the request audited. The caller must hold the
+/// largest reservation. Throws Error(kInvalidInput) if it exceeds --max-table-bytes, and like
+/// AllowedBuckets.
+/// Once it has read `enough_bytes`, it skips the remaining files, with a note.
+[[nodiscard]] table::Table read_bucket_table(const Call& call,
+                                             const std::string& url,
+                                             const table::ReadOptions& options,
+                                             std::uint64_t enough_bytes = UINT64_MAX);
+
+/// Like stored_input(), for the table rows at an `s3://` URL.
+[[nodiscard]] pipeline::PredictionInput bucket_input(const Call& call,
+                                                     const std::string& url,
+                                                     const model::Signature& signature,
+                                                     const std::vector<std::string>& keep);
 
 /// Throws Error(kInvalidInput) if a list of `count` items would take too much of the coordinator's
 /// memory.

@@ -26,7 +26,11 @@ std::optional<wire::TableSchema> stored_schema(Coordinator& coordinator, const s
 }  // namespace
 
 std::string stored_path(const std::string& name) {
-  return name.starts_with(kStoreScheme) ? name : std::string(kStoreScheme) + name;
+  require_input(
+      !is_web_url(name),
+      "the coordinator does not fetch web addresses; upload the file, or use the command line");
+  return name.starts_with(kStoreScheme) || is_s3_url(name) ? name
+                                                           : std::string(kStoreScheme) + name;
 }
 
 pipeline::Resolvers coordinator_resolvers(Call& call, const NodeFilter& nodes) {
@@ -50,6 +54,7 @@ pipeline::Resolvers coordinator_resolvers(Call& call, const NodeFilter& nodes) {
     JobResults& results = backend.coordinator.results();
     return results.is_result(ref) ? results.get_blob(ref) : backend.files.read_chunk(ref);
   };
+  resolvers.buckets = backend.coordinator.buckets();
   resolvers.backbone = [&backend, user = call.principal.user](const std::string& name) {
     return pipeline::registered_backbone(*backend.predictor.served(
         resolve_backbone(backend.coordinator, backend.preparations, name, user)));
@@ -81,6 +86,9 @@ wire::JobAccepted submit_training(Call& call, const wire::TrainDataRequest& requ
   submission.options.record_inputs(job.inputs, job.blobs);
   submit_job(
       call.backend.coordinator, submission, job.specification, job.blobs, job.deferred_blobs);
+  for (const std::string& path : {paths.training.front(), paths.validation}) {
+    call.bucket_use += is_s3_url(path) ? " reads " + path : "";
+  }
   return accepted;
 }
 
@@ -99,7 +107,7 @@ wire::DataDescription describe_stored_images(Call& call, const wire::DescribeDat
   }
   wire::DataDescription description;
   description.file.data_id = path;
-  description.file.name = path.substr(kStoreScheme.size());
+  description.file.name = is_s3_url(path) ? path : path.substr(kStoreScheme.size());
   description.model = pipeline::default_model_name(path);
   description.__set_schema(wire::to_wire(*schema));
   return description;

@@ -41,6 +41,35 @@ void add_http_options(program::CommandLine& line) {
               "maximum size of an uploaded table, before and after decompression");
 }
 
+void add_bucket_options(program::CommandLine& line) {
+  line.option("--allow-read",
+              "LIST",
+              std::nullopt,
+              "s3://BUCKET[/PREFIX] URLs below which jobs may read data")
+      .option("--allow-write",
+              "LIST",
+              std::nullopt,
+              "s3://BUCKET[/PREFIX] URLs below which jobs may write predictions")
+      .option("--s3-profile",
+              "NAME",
+              std::nullopt,
+              "AWS profile for those URLs (default: the same settings as for --blobs)")
+      .flag("--relay-transfers",
+            "move all data through the coordinator, even if nodes can reach S3");
+}
+
+std::vector<std::string> read_bucket_urls(const program::Arguments& arguments,
+                                          const char* option) try {
+  std::vector<std::string> urls =
+      arguments.given(option) ? arguments.names(option) : std::vector<std::string>();
+  for (const std::string& url : urls) {
+    static_cast<void>(S3Url::parse(url));
+  }
+  return urls;
+} catch (const Error& error) {
+  throw with_context(option, error);
+}
+
 void add_limit_options(program::CommandLine& line) {
   line.option("--keep-jobs",
               "N",
@@ -88,6 +117,7 @@ program::CommandLine command_line() {
       "SIZE",
       "4GiB",
       "disk space for the embeddings of training data, in GRADMILL_CACHE or ~/.cache/gradmill");
+  add_bucket_options(line);
   line.option("--seaweedfs-filer",
               "URL",
               std::nullopt,
@@ -278,6 +308,11 @@ std::optional<ServeRequest> parse_command_line(const std::vector<std::string>& w
   request.autoscale = read_autoscale_options(*arguments);
   request.store = read_store_location(*arguments);
   read_seaweedfs_urls(*arguments, request.store);
+  request.options.bucket_rules = {read_bucket_urls(*arguments, "--allow-read"),
+                                  read_bucket_urls(*arguments, "--allow-write"),
+                                  is_s3_url(request.store.blobs) ? request.store.blobs : ""};
+  request.options.has_direct_transfers = !arguments->given("--relay-transfers");
+  request.s3_profile = arguments->given("--s3-profile") ? arguments->text("--s3-profile") : "";
   request.advertised = read_advertised_address(*arguments);
   return request;
 }

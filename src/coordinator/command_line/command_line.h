@@ -42,6 +42,7 @@ struct ServeRequest {
   std::vector<std::string> tls_nodes;      ///< Certificate names accepted as compute nodes.
   std::vector<std::string> tls_users;      ///< Accepted client certificates, as NAME=ROLE.
   StoreLocation store;                     ///< Options that were not specified are empty.
+  std::string s3_profile;                  ///< For users' buckets; may be empty.
   std::uint32_t keep_jobs = 0;             ///< The value of --keep-jobs; 0 if not specified.
 
   [[nodiscard]] bool has_tls() const { return tls || auto_tls; }

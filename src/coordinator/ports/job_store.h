@@ -14,6 +14,7 @@
 #include "base/blob.h"
 #include "base/blob_cache.h"
 #include "base/disk_space.h"
+#include "coordinator/ports/direct_store.h"
 #include "coordinator/scheduler/job_event.h"
 #include "coordinator/scheduler/record.h"
 
@@ -58,9 +59,6 @@ struct Deletions {
 /// Bytes by kind; see CoordinatorStatus::space in the IDL.
 using SpaceUsage = std::map<std::string, std::int64_t>;
 
-/// Protects blobs from garbage collection for as long as any copy of it exists.
-using BlobPin = std::shared_ptr<void>;
-
 /// Stores records so that they survive a crash or a failover.
 ///
 /// Only one thread at a time may call commit(); the other methods are thread-safe. All throw
@@ -96,6 +94,9 @@ class JobStore {
   [[nodiscard]] virtual std::optional<Blob> read_blob(const BlobRef& ref, BlobCache* cache) = 0;
   /// Reads a stored blob into memory.
   [[nodiscard]] std::optional<Blob> blob(const BlobRef& ref) { return read_blob(ref, nullptr); }
+  /// Returns null unless nodes can reach the blobs, which requires S3.
+  [[nodiscard]] virtual DirectStore* direct() { return nullptr; }
+
   /// Reads what a failed job needs to resume. Returns nullopt if an entry is corrupt and not
   /// recomputable.
   [[nodiscard]] virtual std::optional<SavedWork> saved_work(const std::string& job) = 0;

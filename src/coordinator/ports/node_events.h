@@ -3,10 +3,19 @@
 
 #include <string>
 
+#include "base/buckets.h"
+#include "coordinator/ports/direct_store.h"
 #include "coordinator/scheduler/action.h"
 #include "protocol/task.h"
 
 namespace gradmill::coordinator {
+
+/// Where the large blobs of tasks are. The pointers may be null.
+struct ObjectStores {
+  DirectStore* store = nullptr;
+  SigningBuckets* buckets = nullptr;
+  bool nodes_use_buckets = true;  ///< Otherwise the coordinator relays their data.
+};
 
 /// Thread-safe; called without a lock. See Scheduler for the meaning of the events.
 class NodeEvents {
@@ -22,6 +31,7 @@ class NodeEvents {
 
   /// Loads a task's input; see job::BlobLoader.
   [[nodiscard]] virtual Blob load(const BlobRef& blob) = 0;
+  [[nodiscard]] virtual ObjectStores object_stores() { return {}; }
 };
 
 }  // namespace gradmill::coordinator

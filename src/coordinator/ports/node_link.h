@@ -65,9 +65,15 @@ class NodeLink {
                                                std::chrono::milliseconds wait) = 0;
   virtual void cancel_task(const TaskId& task) = 0;
 
+  /// Uploads a blob with bytes, which may be an object_range().
   virtual void put_blob(const Blob& blob) = 0;
   /// Downloads a blob and verifies its digest.
   [[nodiscard]] virtual Blob get_blob(const BlobRef& blob) = 0;
+
+  /// Starts or polls a transfer between the node and an object store, and waits up to `wait` for
+  /// its end.
+  [[nodiscard]] virtual TransferResponse transfer(const TransferRequest& request,
+                                                  std::chrono::milliseconds wait) = 0;
 
   /// Predicts the concatenation of `parts`, which have one element type and width. Returns nullopt
   /// if the node lacks the model.

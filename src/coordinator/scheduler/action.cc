@@ -20,6 +20,7 @@ std::string_view name_of(AttemptStatus status) {
                                         "worker_fault",
                                         "too_large",
                                         "unavailable",
+                                        "bad_object",
                                         "input_lost"};
   static_assert(kNames.size() == static_cast<std::size_t>(AttemptStatus::kInputLost) + 1);
   return kNames.at(static_cast<std::size_t>(status));

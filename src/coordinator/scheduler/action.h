@@ -31,6 +31,7 @@ enum class AttemptStatus {
   kWorkerFault,  ///< Like kDone, but some items have a worker fault; see job::ItemRetry.
   kTooLarge,     ///< The node is healthy, but too small for this job.
   kUnavailable,  ///< The coordinator lacked memory or could not reach its store.
+  kBadObject,    ///< A bucket refused, which fails the job. The message is an encoded diagnostic.
   kInputLost,    ///< An input is missing from the store or corrupt, which fails the job.
 };
 

@@ -85,8 +85,10 @@ void start_attempt(ClusterState& state, Run& run, ScheduledTask& task, TrackedNo
   task.report.attempts += task.yielded_on ? 0U : 1U;
   task.yielded_on.reset();
   task.moved_from.reset();
-  run.locality.record(task.definition->input, node.id);
-  run.tasks.add_attempt(task, {node.id, id.attempt, state.now});
+  const std::uint64_t moved_bytes = job.locality.record(task.definition->input, node.id);
+  run.tasks.add_attempt(
+      task,
+      {.node = node.id, .id = id.attempt, .started_at = state.now, .moved_bytes = moved_bytes});
   job.highest_attempt = std::max(job.highest_attempt, id.attempt);
 
   ++job.occupied_slots;

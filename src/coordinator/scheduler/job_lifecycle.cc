@@ -155,6 +155,9 @@ void begin_transition(ClusterState& state, JobEntry& job, JobState to, const End
   if (Run* const run = state.run_of(job)) {
     stop_run(state, *run);
   }
+  if (has_ended(to)) {
+    job.locality = {};
+  }
   if (to != JobState::kSucceeded) {  // A success is saved after Finalize.
     save_transition(state, job);
   }
@@ -287,7 +290,18 @@ void control_job(ClusterState& state, JobEntry& job, JobCommand command) {
 }
 
 void fail_job(ClusterState& state, JobEntry& job, const EndReason& why) {
-  if (!job.is_end_decided() || (job.transition && !job.transition->ticket)) {
+  constexpr int kRepeatsMax = 3;
+  Run* const run = state.run_of(job);
+  // What was lost may be a payload that no commit refers to, which the next run computes again.
+  if (why.reason == "data_lost" && run != nullptr && run->has_stored_payloads &&
+      job.repeated_runs++ < kRepeatsMax) {
+    state.outbox.log(job.id,
+                     {.warning = true,
+                      .event = "results_lost",
+                      .message = "the store has lost data; continuing from the last commit"});
+    state.unsettled.emplace(job.number, &job);
+    stop_run(state, *run);
+  } else if (!job.is_end_decided() || (job.transition && !job.transition->ticket)) {
     begin_transition(state, job, JobState::kFailed, why);
   }
 }

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "coordinator/scheduler/data_locality.h"
 #include "coordinator/scheduler/views.h"
 
 namespace gradmill::coordinator::sched {
@@ -32,8 +33,10 @@ struct JobEntry : Job {
   std::size_t occupied_slots = 0;     ///< Includes cancelled attempts that have not ended.
   std::uint64_t highest_attempt = 0;  ///< The next run's attempt ids start above it.
   std::map<std::uint32_t, job::FitUpdate> fits;  ///< See JobActivity::fits.
-  std::int64_t end_visible_ms = 0;               ///< Unix time.
-  std::int64_t expiry_order = 0;                 ///< Its end time, made monotonic; set by JobTable.
+  DataLocality locality;            ///< Outlasts a run, because the next one trains on its shards.
+  int repeated_runs = 0;            ///< Because the store lost data.
+  std::int64_t end_visible_ms = 0;  ///< Unix time.
+  std::int64_t expiry_order = 0;    ///< Its end time, made monotonic; set by JobTable.
 
   [[nodiscard]] bool is_admitted() const {
     return state == JobState::kRunning || state == JobState::kRecovering;

@@ -76,7 +76,12 @@ void on_output(ClusterState& state, const AttemptContext& context, const TaskRes
   const double compute = std::min(result.compute_seconds, to_seconds(elapsed));
   task.slot_time += elapsed;
   task.report.compute += compute;
-  task.report.transfer += std::max(0.0, to_seconds(elapsed) - compute - result.delay_seconds);
+  const double transfer = std::max(0.0, to_seconds(elapsed) - compute - result.delay_seconds);
+  task.report.transfer += transfer;
+  run.has_stored_payloads |= std::ranges::any_of(
+      result.payloads, [](const Payload& payload) { return payload.blob.pin != nullptr; });
+  run.job->locality.record_result(task.definition->input, result, node.id);
+  run.job->locality.record_transfer(attempt.moved_bytes, transfer);
 }
 
 void on_done(ClusterState& state, const AttemptContext& context, TaskResult result) {
@@ -224,6 +229,9 @@ void handle_outcome(ClusterState& state, const AttemptContext& context, AttemptO
       break;
     case AttemptStatus::kRefused:
       context.count(&NodeTally::refused);
+      if (attempt.moved_bytes > 0) {
+        run.job->locality.forget(task.definition->input, node.id);
+      }
       node.refusal_share += kSmoothing * (1 - node.refusal_share);
       [[fallthrough]];
     case AttemptStatus::kBusy:
@@ -256,6 +264,9 @@ void handle_outcome(ClusterState& state, const AttemptContext& context, AttemptO
       report_failure(state, context, name_of(outcome.status), outcome.message);
       run.too_small[node.id] = outcome.message;
       state.filters_expire_at = state.now;
+      break;
+    case AttemptStatus::kBadObject:
+      fail_job(state, *run.job, {kInvalidInputReason, outcome.message});
       break;
     case AttemptStatus::kInputLost:
       fail_job(state, *run.job, {"data_lost", outcome.message});

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
+#include <iterator>
 #include <limits>
 #include <optional>
 #include <utility>
@@ -123,6 +124,57 @@ void start_and_log_move(ClusterState& state, Run& run, ScheduledTask& task, Trac
   }
 }
 
+/// Returns the nodes that the run can use and that have a slot for it.
+std::vector<NodeId> free_nodes(const ClusterState& state, const Run& run) {
+  std::vector<NodeId> nodes = usable_nodes(state, run);
+  std::erase_if(nodes,
+                [&](NodeId id) { return available_slots(state, run, state.nodes.at(id)) == 0; });
+  return nodes;
+}
+
+/// Delay scheduling: returns those of the `free` nodes that may run a task now, or nullopt if the
+/// task has no reason to wait for certain nodes. See IdleTime.
+std::optional<std::vector<NodeId>> nodes_near_data(ClusterState& state,
+                                                   const Run& run,
+                                                   const ScheduledTask& task,
+                                                   const std::vector<NodeId>& free) {
+  const DataLocality& locality = run.job->locality;
+  const DataLocality::Copies* const copies = locality.copies_to_wait_for(task.definition->input);
+  if (copies == nullptr || !task.budget.is_untouched() ||
+      std::ranges::none_of(copies->nodes,
+                           [&](NodeId id) { return run.can_use(state.nodes.at(id), state.now); })) {
+    return std::nullopt;
+  }
+  std::vector<NodeId> nodes;
+  std::ranges::copy_if(
+      free, std::back_inserter(nodes), [&](NodeId id) { return copies->nodes.contains(id); });
+  if (nodes.empty()) {
+    const TimePoint arrival = state.now + locality.transfer_time(copies->bytes);
+    std::ranges::copy_if(free, std::back_inserter(nodes), [&](NodeId id) {
+      return state.is_due(arrival - run.idle_time.of(id));
+    });
+  }
+  return nodes;
+}
+
+/// Starts a task on the one of the free `nodes` that the policy picks. Returns whether it did.
+bool start_near_data(ClusterState& state,
+                     Run& run,
+                     ScheduledTask& task,
+                     const std::vector<NodeId>& nodes) {
+  std::vector<NodeView> views = candidates(state, run, task, false);
+  std::erase_if(views,
+                [&](const NodeView& view) { return std::ranges::count(nodes, view.id) == 0; });
+  const std::optional<NodeId> picked = state.policy->pick(views, 1);
+  if (picked) {
+    start_and_log_move(state, run, task, state.nodes.at(*picked));
+    if (task.attempts.back().moved_bytes > 0) {
+      run.idle_time.reset(*picked);
+    }
+  }
+  return picked.has_value();
+}
+
 /// Offers the waiting tasks to the policy, in order, until one starts. Returns whether one did.
 bool start_waiting_task(ClusterState& state, Run& run) {
   const TaskSet::Index& waiting = run.tasks.waiting();
@@ -130,8 +182,17 @@ bool start_waiting_task(ClusterState& state, Run& run) {
     return false;
   }
   const bool is_overdue = run.postponed_until.value_or(kNever) <= state.now;
+  const std::vector<NodeId> free = free_nodes(state, run);
+  bool waits_for_data = false;
   for (auto next = waiting.begin(); next != waiting.end();) {
     ScheduledTask& task = *(next++)->second;
+    if (const auto nodes = nodes_near_data(state, run, task, free)) {
+      if (!nodes->empty() && start_near_data(state, run, task, *nodes)) {
+        return true;
+      }
+      waits_for_data = true;
+      continue;
+    }
     const std::vector<NodeView> views =
         candidates(state, run, task, !is_overdue && !task.moved_from);
     if (views.empty()) {
@@ -140,14 +201,17 @@ bool start_waiting_task(ClusterState& state, Run& run) {
     const std::optional<NodeId> picked = pick_node(state, run, task, views);
     if (!picked) {
       run.postponed_until = run.postponed_until.value_or(state.now + kPostponementMax);
-      return false;
+      break;
     }
     if (TrackedNode& node = state.nodes.at(*picked); available_slots(state, run, node) > 0) {
-      start_and_log_move(state, run, run.locality.best_task(waiting, task, node.id), node);
+      start_and_log_move(state, run, run.job->locality.best_task(waiting, task, node.id), node);
       run.postponed_until.reset();
       return true;
     }
     run.tasks.enqueue(task, *picked, state.now);
+  }
+  if (waits_for_data) {
+    run.idle_time.start(free, state.now);
   }
   return false;
 }
@@ -205,6 +269,7 @@ void start_copy(ClusterState& state, Run& run, ScheduledTask& task) {
 
 void place_tasks(ClusterState& state) {
   for (auto& [number, run] : state.runs) {
+    run.idle_time.stop(state.now);
     if (state.is_due(run.backoff.retry_at())) {
       run.backoff.expire();
     }

@@ -60,7 +60,8 @@ struct Run {
   SpeedEstimate speed;
   std::vector<SpeedEstimate> node_speeds;  ///< By node; covers every node that has been eligible.
   SlidingMedian task_times;
-  DataLocality locality;
+  IdleTime idle_time;
+  bool has_stored_payloads = false;  ///< A node has uploaded one.
 
   /// The tasks in flight when contact with a node was lost, and whether it had confirmed each.
   std::map<NodeId, std::map<TaskKey, bool>> crash_suspects;

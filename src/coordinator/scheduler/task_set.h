@@ -17,8 +17,9 @@ struct LiveAttempt {
   NodeId node = 0;
   std::uint64_t id = 0;  ///< TaskId::attempt.
   TimePoint started_at{};
-  bool confirmed = false;  ///< The node has reported it as running.
-  bool yielding = false;   ///< It has been asked to yield.
+  bool confirmed = false;         ///< The node has reported it as running.
+  bool yielding = false;          ///< It has been asked to yield.
+  std::uint64_t moved_bytes = 0;  ///< See DataLocality::record().
 };
 
 struct ScheduledTask {

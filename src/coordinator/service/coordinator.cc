@@ -34,6 +34,7 @@ Coordinator::Coordinator(const CoordinatorOptions& options,
       store_(store),
       stored_(std::move(state)),
       blobs_(store, options.cache),
+      buckets_(std::make_shared<AllowedBuckets>(options.bucket_rules, options.buckets)),
       validation_cache_(kValidationCacheBytes),
       durable_registry_(blobs_),
       models_(durable_registry_,
@@ -50,10 +51,17 @@ Coordinator::Coordinator(const CoordinatorOptions& options,
       calls_(scheduler_, journal_, stored_.calls),
       notes_(journal_, stored_.epoch),
       sessions_(scheduler_, *this, std::move(make_link), options.heartbeat_interval),
-      computations_(
-          scheduler_, input_loader(), std::bind_front(&BlobRepository::store_input, &blobs_)),
-      submissions_(
-          scheduler_, calls_, blobs_, durable_registry_, options.jobs_max, options.unfetched_max),
+      computations_(scheduler_,
+                    input_loader(),
+                    std::bind_front(&BlobRepository::store_input, &blobs_),
+                    *buckets_),
+      submissions_(scheduler_,
+                   calls_,
+                   blobs_,
+                   *buckets_,
+                   durable_registry_,
+                   options.jobs_max,
+                   options.unfetched_max),
       jobs_(scheduler_, calls_, computations_, blobs_, models_, job_recorders_),
       results_(scheduler_, journal_, store, blobs_, durable_registry_),
       removal_(scheduler_, calls_, store, collector_, job_recorders_, options.scheduler.retention),
@@ -83,13 +91,17 @@ job::BlobLoader Coordinator::input_loader() {
 }
 
 KindFactory Coordinator::kind_factory() {
-  const auto preparer = pipeline::make_preparer(
-      options_.embedding_cache, std::bind_front(&BlobRepository::store_input, &blobs_));
+  const auto preparer =
+      pipeline::make_preparer(options_.embedding_cache,
+                              std::bind_front(&BlobRepository::store_input, &blobs_),
+                              std::make_shared<CachingBuckets>(*buckets_, blobs_.cache()));
   return [this, preparer](const job::Definition& definition, const job::DurableState& state) {
     return job::make_kind(
         definition,
         state,
-        {job::make_validator(definition, input_loader(), validation_cache_), preparer});
+        {.validate = job::make_validator(definition, input_loader(), validation_cache_),
+         .preparer = preparer,
+         .has_direct_transfers = object_stores().store != nullptr});
   };
 }
 

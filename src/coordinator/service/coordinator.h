@@ -14,6 +14,7 @@
 #include "coordinator/ports/job_store.h"
 #include "coordinator/ports/node_events.h"
 #include "coordinator/ports/node_listener.h"
+#include "coordinator/service/allowed_buckets.h"
 #include "coordinator/service/blob_repository.h"
 #include "coordinator/service/durable_calls.h"
 #include "coordinator/service/durable_registry.h"
@@ -44,6 +45,9 @@ struct CoordinatorOptions {
   std::uint32_t jobs_max = 1000;       ///< The maximum number of unfinished jobs.
   std::uint32_t unfetched_max = 5000;  ///< With this many unfetched results, new jobs are refused.
   pipeline::EmbeddingCacheOptions embedding_cache{};
+  BucketRules bucket_rules{};
+  std::shared_ptr<SigningBuckets> buckets{};  ///< May be null if the rules allow nothing.
+  bool has_direct_transfers = true;           ///< Whether nodes may use S3 themselves.
 };
 
 /// Owns the service's components and their threads. Passes node events to the scheduler, and the
@@ -74,6 +78,7 @@ class Coordinator final : private NodeEvents {
 
   // The components that serve client requests.
   [[nodiscard]] BlobRepository& blobs() noexcept { return blobs_; }
+  [[nodiscard]] const std::shared_ptr<AllowedBuckets>& buckets() noexcept { return buckets_; }
   [[nodiscard]] JobStore& store() noexcept { return store_; }
   [[nodiscard]] GarbageCollector& collector() noexcept { return collector_; }
   [[nodiscard]] Submissions& submissions() noexcept { return submissions_; }
@@ -122,6 +127,7 @@ class Coordinator final : private NodeEvents {
   void attempt_running(NodeId node, const TaskId& task, ml::FitProgress progress) override;
   void attempt_ended(NodeId node, const TaskId& task, AttemptOutcome outcome) override;
   [[nodiscard]] Blob load(const BlobRef& ref) override { return blobs_.load_input(ref); }
+  [[nodiscard]] ObjectStores object_stores() override;
   /// Passes an outcome to the listeners, the scheduler and the statistics. Requires the lock.
   [[nodiscard]] Actions end_attempt(NodeId node,
                                     const TaskId& task,
@@ -152,6 +158,7 @@ class Coordinator final : private NodeEvents {
   NodeListener* node_listener_ = nullptr;
   std::vector<WorkListener*> work_listeners_;
   BlobRepository blobs_;
+  const std::shared_ptr<AllowedBuckets> buckets_;
   evaluation::ValidationCacheBudget validation_cache_;
   DurableRegistry durable_registry_;
   ModelService models_;

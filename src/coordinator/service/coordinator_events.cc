@@ -54,14 +54,18 @@ void Coordinator::attempt_running(NodeId node, const TaskId& task, ml::FitProgre
 
 void Coordinator::attempt_ended(NodeId node, const TaskId& task, AttemptOutcome outcome) {
   // An output waits for the rest of its round, which need not fit in memory.
-  if (SharedBytes& output = outcome.result.output.bytes;
-      outcome.status == AttemptStatus::kDone && output != nullptr) {
+  const auto hold = [&](Blob& output) {
     try {
-      output = blobs_.cache().hold(output);
+      if (outcome.status == AttemptStatus::kDone && output.bytes != nullptr) {
+        output.bytes = blobs_.cache().hold(output.bytes);
+      }
     } catch (const CacheError&) {  // The output stays in memory.
     }
+  };
+  hold(outcome.result.output);
+  for (Payload& payload : outcome.result.payloads) {
+    hold(payload.blob);
   }
-
   std::optional<Compute> compute;
   scheduler_.handle([&](TimePoint now) {
     Actions actions = end_attempt(node, task, std::move(outcome), now);
@@ -71,6 +75,11 @@ void Coordinator::attempt_ended(NodeId node, const TaskId& task, AttemptOutcome 
   if (compute) {
     computations_.run(*compute);  // Saves a thread handoff in each round of a small job.
   }
+}
+
+ObjectStores Coordinator::object_stores() {
+  const bool is_direct = options_.has_direct_transfers;
+  return {is_direct ? store_.direct() : nullptr, buckets_.get(), is_direct};
 }
 
 Actions Coordinator::end_attempt(NodeId node,

@@ -18,6 +18,7 @@
 #include "base/event_log.h"
 #include "base/freed_memory.h"
 #include "coordinator/service/blob_repository.h"
+#include "pipeline/predict/bucket_output.h"
 #include "pipeline/predict/stored_output.h"
 
 namespace gradmill::coordinator {
@@ -65,10 +66,12 @@ class JobComputations::Pool {
 
 JobComputations::JobComputations(SharedScheduler& scheduler,
                                  job::BlobLoader load,
-                                 pipeline::BlobSink store)
+                                 pipeline::BlobSink store,
+                                 Buckets& buckets)
     : scheduler_(scheduler),
       load_(std::move(load)),
       store_(std::move(store)),
+      buckets_(buckets),
       pool_(std::make_unique<Pool>(
           std::clamp(std::thread::hardware_concurrency(), kComputeThreadsMin, kComputeThreadsMax))),
       data_pool_(std::make_unique<Pool>(kDataThreads)) {}
@@ -147,6 +150,10 @@ void JobComputations::write_output(const Job& job, const std::stop_token& token)
     if (specification.prediction()->source) {  // The nodes have written it.
       written =
           pipeline::PredictionFile::decode(*load_(job.durable.outputs.at(job::kFileOutput)).bytes);
+    } else if (is_s3_url(file->name)) {
+      written = pipeline::write_bucket_output(
+          specification, job.durable, job.options.output, load_, buckets_, token);
+      last.outputs[job::kFileOutput] = make_blob(written.encode());
     } else {
       const auto keep = [&](std::string bytes) {
         const Blob chunk = make_blob(std::move(bytes));
@@ -166,7 +173,7 @@ void JobComputations::write_output(const Job& job, const std::stop_token& token)
       last.summary.warnings.push_back(encode_diagnostic(warning));
     }
     report(token, [&](TimePoint now) {
-      finalizations_.at(job.id).file = file;
+      finalizations_.at(job.id).file = is_s3_url(file->name) ? nullptr : file;
       return scheduler_->finalized(job.id, now, last);
     });
   });

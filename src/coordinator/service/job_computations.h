@@ -22,7 +22,10 @@ namespace gradmill::coordinator {
 class JobComputations {
  public:
   /// Starts the threads. `scheduler` must outlive this object.
-  JobComputations(SharedScheduler& scheduler, job::BlobLoader load, pipeline::BlobSink store);
+  JobComputations(SharedScheduler& scheduler,
+                  job::BlobLoader load,
+                  pipeline::BlobSink store,
+                  Buckets& buckets);
   JobComputations(const JobComputations&) = delete;
   JobComputations& operator=(const JobComputations&) = delete;
   ~JobComputations();
@@ -71,6 +74,7 @@ class JobComputations {
   SharedScheduler& scheduler_;
   const job::BlobLoader load_;
   const pipeline::BlobSink store_;
+  Buckets& buckets_;
   std::map<RunId, std::stop_source> runs_;
   std::map<std::string, Finalization> finalizations_;                       // By job.
   std::multimap<std::string, std::weak_ptr<const std::string>> obstacles_;  // By job.

@@ -6,6 +6,7 @@
 
 #include <fmt/core.h>
 
+#include "base/buckets.h"
 #include "base/error.h"
 #include "coordinator/service/model_report.h"
 #include "coordinator/service/statistics_report.h"
@@ -42,9 +43,14 @@ std::map<std::string, std::string> canonical_addresses(const Scheduler& schedule
   return addresses;
 }
 
-/// Adds the version of a job's stored output, which only the store knows.
-void report_output(JobStore& store, wire::JobStatus& status) {
-  if (const std::optional<FileRef> file = store.output_file(status.job_id)) {
+/// Adds the `output` that a job has written, if any. Only the store knows the version of a file.
+void report_output(JobStore& store, const std::string& output, wire::JobStatus& status) {
+  if (output.empty()) {
+    return;
+  }
+  if (is_s3_url(output)) {
+    status.prediction.__set_output(output);
+  } else if (const std::optional<FileRef> file = store.output_file(status.job_id)) {
     status.prediction.__set_output(std::string(kStoreScheme) + file->text());
   }
 }
@@ -68,7 +74,7 @@ wire::JobStatus JobService::follow(const JobQuery& query, std::chrono::milliseco
   wire::ResponseBudget budget;
   std::vector<RoundReport> rounds;
   std::uint32_t stored = 0;
-  bool has_output = false;
+  std::string output;
   std::map<std::string, std::string> canonical;
   {
     std::unique_lock lock = scheduler_.lock();
@@ -82,7 +88,7 @@ wire::JobStatus JobService::follow(const JobQuery& query, std::chrono::milliseco
     scheduler_.check_running();
     const Job& job = scheduler_.job_at(query.job);
     status = status_of(job, query.with_tasks, budget);
-    has_output = job.has_written_output();
+    output = job.has_written_output() ? job.options.output.name : "";
     if (query.with_tasks) {
       canonical = canonical_addresses(*scheduler_, job);
     }
@@ -94,9 +100,7 @@ wire::JobStatus JobService::follow(const JobQuery& query, std::chrono::milliseco
       rounds.assign(first, first + due);
     }
   }
-  if (has_output) {
-    report_output(store_, status);
-  }
+  report_output(store_, output, status);
   if (stored > 0) {
     rounds = store_.rounds(query.job, query.rounds_known, stored, query.with_tasks);
   }
@@ -260,7 +264,7 @@ wire::GetJobResponse JobService::details(const std::string& id) {
   wire::GetJobResponse details;
   wire::ResponseBudget budget;
   std::shared_ptr<const JobSpecification> specification;
-  bool has_output = false;
+  std::string output;
   {
     const std::unique_lock lock = scheduler_.lock();
     const Job& job = scheduler_.job_at(id);
@@ -277,11 +281,9 @@ wire::GetJobResponse JobService::details(const std::string& id) {
       details.__set_output(wire::to_wire(job.durable.outputs.at(job::kFileOutput)));
     }
     specification = job.definition.specification;
-    has_output = job.has_written_output();
+    output = job.has_written_output() ? job.options.output.name : "";
   }
-  if (has_output) {
-    report_output(store_, details.status);
-  }
+  report_output(store_, output, details.status);
   details.specification = encode_specification(*specification);
   // The largest specifications leave no space for the tallies of thousands of nodes.
   const std::vector<wire::NodeReport> nodes = std::exchange(details.status.nodes, {});

@@ -228,6 +228,7 @@ wire::NodeStatus Membership::status_of(NodeId node) const {
     status.bytes_sent = static_cast<std::int64_t>(bytes.sent);
     status.bytes_received = static_cast<std::int64_t>(bytes.received);
     status.bytes_per_second = session->bytes_per_second();
+    status.relay_reason = session->relay_reason();
   }
   return status;
 }

@@ -113,6 +113,11 @@ double NodeSession::bytes_per_second() {
   return bytes_per_second_;
 }
 
+std::string NodeSession::relay_reason() {
+  const std::string reason = access_.store.failure();
+  return reason.empty() ? access_.buckets.failure() : reason;
+}
+
 void NodeSession::run_heartbeats() {
   constexpr std::chrono::milliseconds kReconnectInterval{250};
   for (;;) {
@@ -170,6 +175,8 @@ void NodeSession::start_incarnation(const NodeHello& hello) {
   constexpr std::uint32_t kSlotThreadsMax = 64;
   const std::lock_guard lock(mutex_);
   orphans_.clear();
+  access_.store.succeeded();  // The restart may have been the remedy.
+  access_.buckets.succeeded();
   while (!stopping_ && slots_.size() < std::clamp(hello.slots, 1U, kSlotThreadsMax)) {
     Slot& slot = slots_.emplace_back();
     try {
@@ -240,7 +247,9 @@ AttemptOutcome NodeSession::execute(Slot& slot, const StartAttempt& attempt) {
                                     [&](ml::FitProgress progress) {
                                       events_.attempt_running(node_, task, std::move(progress));
                                     },
-                                .load = [this](const BlobRef& blob) { return events_.load(blob); }};
+                                .load = [this](const BlobRef& blob) { return events_.load(blob); },
+                                .stores = events_.object_stores(),
+                                .access = &access_};
     AttemptOutcome outcome = run_attempt(link, attempt, uploads_, hooks);
     if (may_leave_orphan(outcome.status)) {
       const std::lock_guard lock(mutex_);

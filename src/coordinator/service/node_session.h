@@ -51,6 +51,9 @@ class NodeSession {
   /// Returns the traffic in both directions, averaged over a recent window of at least a second.
   [[nodiscard]] double bytes_per_second();
 
+  /// See NodeStatus::relay_reason in the IDL.
+  [[nodiscard]] std::string relay_reason();
+
  private:
   struct Slot {
     std::unique_ptr<NodeLink> link;  // Replaced only by `thread`, under the lock.
@@ -85,6 +88,7 @@ class NodeSession {
   const NodeLinkFactory make_link_;
   NodeEvents& events_;
   UploadTracker uploads_;
+  NodeAccess access_{DirectAccess(address_.text()), DirectAccess(address_.text())};
   const std::unique_ptr<NodeLink> heartbeat_link_;
   std::thread heartbeat_thread_;
 

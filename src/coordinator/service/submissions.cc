@@ -7,9 +7,11 @@
 #include <fmt/core.h>
 
 #include "base/error.h"
+#include "base/plain_text.h"
 #include "coordinator/service/job_intake.h"
 #include "model/evaluation/trained_model.h"
 #include "pipeline/predict/stored_output.h"
+#include "pipeline/preparer.h"
 #include "protocol/model_name.h"
 #include "protocol/node_status.h"
 #include "protocol/not_durable.h"
@@ -50,11 +52,29 @@ void check_output_support(const StoredOutput& output,
         formats::decode_model(blobs.get(plan.model.file).bytes, "the model"), *output.interval));
   }
   try {
-    if (!plan.source && table::is_parquet_path(output.name)) {
+    if (!plan.source && !output.name.empty() &&
+        pipeline::format_of_output(output.name) == pipeline::OutputFormat::kParquet) {
       table::check_parquet_support();
     }
   } catch (const Error& error) {
     throw with_context("the coordinator cannot write the output", error);
+  }
+}
+
+/// A prefix is still empty while another job is on its way to writing there.
+void check_no_other_writer(const std::string& output, const Scheduler& scheduler) {
+  if (!is_s3_url(output)) {
+    return;
+  }
+  for (const Job* const job : scheduler.jobs()) {
+    const std::string& other = job->options.output.name;
+    if (is_s3_url(other) && (is_within(output, other) || is_within(other, output)) &&
+        (!has_ended(job->state) || job->end.resumable)) {
+      throw invalid_input(
+          fmt::format("job '{}' writes to {}; choose another output, or cancel or delete that job",
+                      job->id,
+                      plain_line(other)));
+    }
   }
 }
 
@@ -184,6 +204,7 @@ std::vector<Digest> Submissions::submit(const std::string& id,
   SharedScheduler::Lock lock;
   try {
     JobAdded submission = admit(id, shared);
+    check_buckets(specification, options.output);
     if (const PredictionPlan* const plan = specification.prediction()) {
       check_output_support(options.output, *plan, blobs_);
     }
@@ -196,6 +217,7 @@ std::vector<Digest> Submissions::submit(const std::string& id,
     lock = scheduler_.lock_running();
     if (!submitted()) {
       check_job_limit();
+      check_no_other_writer(options.output.name, *scheduler_);
       calls_.apply(call,
                    [&](TimePoint now) { return scheduler_->submit(std::move(submission), now); });
     }
@@ -212,6 +234,38 @@ std::vector<Digest> Submissions::submit(const std::string& id,
   calls_.await_durable(lock, id);
   calls_.store_key(call);
   return {};
+}
+
+void Submissions::check_buckets(const JobSpecification& specification, const StoredOutput& output) {
+  const pipeline::BucketUse use =
+      pipeline::bucket_use(specification, std::bind_front(&BlobRepository::get, &blobs_));
+  for (const std::string& url : use.read) {
+    buckets_.check_read(url);
+  }
+  const std::string written = is_s3_url(output.name) ? output.name : "";
+  const PredictionPlan* const plan = specification.prediction();
+  require_input(plan == nullptr || !plan->source || use.written == written,
+                "the job's source does not match its output");
+  if (!written.empty()) {
+    buckets_.check_write(written);
+    check_empty_prefix(buckets_, written);
+  }
+}
+
+std::string Submissions::bucket_use_text(const JobSpecification& specification,
+                                         const SubmitOptions& options) {
+  std::string text;
+  try {
+    for (const std::string& url :
+         pipeline::bucket_use(specification, std::bind_front(&BlobRepository::get, &blobs_)).read) {
+      text += " reads " + url;
+    }
+  } catch (const Error& error) {  // The job was submitted before, and has released its inputs.
+    if (error.code() != ErrorCode::kNotFound) {
+      throw;
+    }
+  }
+  return is_s3_url(options.output.name) ? text + " writes " + options.output.name : text;
 }
 
 void Submissions::check_runtime() {

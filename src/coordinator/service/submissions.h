@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "coordinator/service/allowed_buckets.h"
 #include "coordinator/service/blob_repository.h"
 #include "coordinator/service/durable_calls.h"
 #include "coordinator/service/durable_registry.h"
@@ -24,12 +25,14 @@ class Submissions {
   Submissions(SharedScheduler& scheduler,
               DurableCalls& calls,
               BlobRepository& blobs,
+              AllowedBuckets& buckets,
               DurableRegistry& models,
               std::uint32_t jobs_max,
               std::uint32_t unfetched_max)
       : scheduler_(scheduler),
         calls_(calls),
         blobs_(blobs),
+        buckets_(buckets),
         durable_registry_(models),
         jobs_max_(jobs_max),
         unfetched_max_(unfetched_max) {}
@@ -37,8 +40,9 @@ class Submissions {
   /// Queues a job durably and returns an empty list, or returns the blobs to upload first.
   /// Resubmitting an identical job, or retrying a `call`, has no effect.
   ///
-  /// Throws Error(kInvalidInput), Error(kNotFound) for an unknown model or node,
-  /// Error(kUnavailable) at either job limit or during a shutdown, and the errors of the store.
+  /// Throws Error(kInvalidInput), Error(kNotFound) for an unknown model or node, the errors of
+  /// AllowedBuckets, Error(kUnavailable) at either job limit or during a shutdown, and the errors
+  /// of the store.
   [[nodiscard]] std::vector<Digest> submit(const std::string& id,
                                            const JobSpecification& specification,
                                            const SubmitOptions& options = {},
@@ -46,6 +50,11 @@ class Submissions {
   /// Returns whether `call` has already submitted the job, for retries that cannot rebuild its
   /// specification.
   [[nodiscard]] bool has_taken(const std::string& id, const std::string& call);
+
+  /// Describes for the audit log what a submitted job reads and writes in buckets. The text is
+  /// empty or starts with a space.
+  [[nodiscard]] std::string bucket_use_text(const JobSpecification& specification,
+                                            const SubmitOptions& options);
 
   /// Throws Error(kFailed), with the install command, if no live node can compute embeddings.
   void check_runtime();
@@ -59,6 +68,7 @@ class Submissions {
   /// Checks the job's model and data; see admit_job().
   [[nodiscard]] JobAdded admit(const std::string& id,
                                const std::shared_ptr<const JobSpecification>& specification);
+  void check_buckets(const JobSpecification& specification, const StoredOutput& output);
   /// Throws Error(kUnavailable) at either job limit. Requires the lock.
   void check_job_limit() const;
   /// Returns the blobs whose stored copy is missing or corrupt. Uploading them again repairs them.
@@ -70,6 +80,7 @@ class Submissions {
   SharedScheduler& scheduler_;
   DurableCalls& calls_;
   BlobRepository& blobs_;
+  AllowedBuckets& buckets_;
   DurableRegistry& durable_registry_;
   const std::uint32_t jobs_max_;
   const std::uint32_t unfetched_max_;

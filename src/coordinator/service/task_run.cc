@@ -1,24 +1,18 @@
 #include "coordinator/service/task_run.h"
 
+#include <algorithm>
 #include <chrono>
-#include <stdexcept>
+#include <map>
 #include <utility>
 
 #include <fmt/format.h>
 
 #include "base/checksum.h"
 #include "base/error.h"
+#include "coordinator/service/task_transfers.h"
 
 namespace gradmill::coordinator {
 namespace {
-
-/// Ends an attempt early.
-struct AttemptError : std::runtime_error {
-  AttemptError(AttemptStatus cause, const std::string& message)
-      : std::runtime_error(message), status(cause) {}
-
-  AttemptStatus status;
-};
 
 class AttemptDriver {
  public:
@@ -30,6 +24,7 @@ class AttemptDriver {
         task_(*attempt.task),
         uploads_(uploads),
         hooks_(hooks),
+        transfers_(link, attempt, uploads, hooks),
         request_(attempt.request),
         confirm_start_(attempt.confirm_start),
         poll_interval_(request_.input.is_resumable() ? kFitPollInterval : kTaskPollInterval) {}
@@ -38,6 +33,7 @@ class AttemptDriver {
     if (task_.prepare) {
       read_input([&] { task_.prepare(request_.input, hooks_.load); });
     }
+    request_.stores_payloads = transfers_.stores_payloads();
     inline_weights_ =
         can_inline_weights() && uploads_.mark_inlined(request_.input.weights.ref.digest);
     TaskResponse response = start();
@@ -85,36 +81,13 @@ class AttemptDriver {
   static constexpr std::chrono::milliseconds kTaskPollInterval{1000};
   static constexpr std::chrono::milliseconds kFitPollInterval{200};  // Bounds the yield latency.
 
-  /// Runs `read`, whose errors are not the node's fault.
-  static void read_input(const std::function<void()>& read) {
-    try {
-      read();
-    } catch (const Error& error) {
-      const bool is_transient = error.code() == ErrorCode::kUnavailable;
-      throw AttemptError(is_transient ? AttemptStatus::kUnavailable : AttemptStatus::kInputLost,
-                         error.what());
-    }
-  }
-
-  [[nodiscard]] Blob with_bytes(Blob blob) const {
-    if (blob.bytes == nullptr) {
-      read_input([&] { blob = hooks_.load(blob.ref); });
-    }
-    return blob;
-  }
-
   [[nodiscard]] bool can_inline_weights() const {
     const TaskInput& input = request_.input;
     const std::uint64_t bytes = input.weights.ref.bytes;
+    // The message of a round goes to every node, so the store should deliver it.
     return bytes <= kInlineBytesMax &&
+           (input.operation != Operation::kFitRound || !transfers_.is_direct(input.weights)) &&
            (!input.batch || bytes + input.batch->values.size() <= kCallBytesMax);
-  }
-
-  void throw_if_cancelled() {
-    if (hooks_.intent() == AttemptIntent::kCancel) {
-      link_.cancel_task(request_.id);
-      throw AttemptError(AttemptStatus::kCancelled, "");
-    }
   }
 
   TaskResponse start() {
@@ -124,7 +97,7 @@ class AttemptDriver {
     TaskInput& input = request.input;
     std::uint64_t bytes = input.batch ? input.batch->values.size() : 0;
     if (inline_weights_) {
-      input.weights = with_bytes(input.weights);
+      input.weights = transfers_.with_bytes(input.weights);
       bytes += input.weights.ref.bytes;
     } else {
       input.weights.bytes.reset();
@@ -143,7 +116,7 @@ class AttemptDriver {
     constexpr int kTriesMax = 10;
     constexpr std::chrono::seconds kTimedOutAfter{3};
     for (int tries = 1;; ++tries) {
-      throw_if_cancelled();
+      transfers_.throw_if_cancelled();
       const TimePoint sent_at = TimePoint::clock::now();
       try {
         TaskResponse response =
@@ -169,56 +142,50 @@ class AttemptDriver {
       throw Error(ErrorCode::kFailed, "still reports blobs as missing after receiving them");
     }
     inline_weights_ = false;
+    std::map<Digest, Blob> inputs = inputs_by_digest();
+    std::vector<Blob> wanted;
     for (const Digest& digest : missing) {
-      const Blob blob = input_with(digest);
-      if (blob.ref == request_.input.weights.ref && can_inline_weights()) {
+      auto input = inputs.extract(digest);
+      if (!input) {
+        throw Error(ErrorCode::kFailed, "requested a blob that does not belong to its task");
+      }
+      if (digest == request_.input.weights.ref.digest && can_inline_weights()) {
         inline_weights_ = true;
       } else {
-        uploads_.upload(digest, upload_sequence_, [&] { send(blob); });
+        wanted.push_back(std::move(input.mapped()));
       }
     }
-    throw_if_cancelled();
+    transfers_.send(wanted, upload_sequence_);
+    transfers_.throw_if_cancelled();
   }
 
-  [[nodiscard]] Blob input_with(const Digest& digest) const {
+  [[nodiscard]] std::map<Digest, Blob> inputs_by_digest() const {
     const TaskInput& input = request_.input;
-    if (digest == input.weights.ref.digest) {
-      return input.weights;
-    }
-    if (input.checkpoint && digest == input.checkpoint->ref.digest) {
-      return *input.checkpoint;
+    std::map<Digest, Blob> inputs = {{input.weights.ref.digest, input.weights}};
+    if (input.checkpoint) {
+      inputs.emplace(input.checkpoint->ref.digest, *input.checkpoint);
     }
     for (const Blob& attachment : input.attachments) {
-      if (digest == attachment.ref.digest) {
-        return attachment;
-      }
+      inputs.emplace(attachment.ref.digest, attachment);
     }
-    if (input.has_shard() && digest == input.shard.digest) {
-      return {input.shard, nullptr};
+    if (input.has_shard()) {
+      inputs.emplace(input.shard.digest, Blob{input.shard, nullptr});
     }
-    throw Error(ErrorCode::kFailed, "requested a blob that does not belong to its task");
-  }
-
-  void send(const Blob& blob) {
-    throw_if_cancelled();
-    try {
-      link_.put_blob(with_bytes(blob));
-    } catch (const BlobTooLarge& error) {
-      throw AttemptError(AttemptStatus::kTooLarge, error.what());
-    } catch (const PeerOutOfMemory&) {  // May be permanent, so it must use up the retry budget.
-      throw AttemptError(AttemptStatus::kNodeError, kOutOfMemoryAdvice);
-    }
+    return inputs;
   }
 
   TaskResult fetch_result(const TaskResponse& response) {
     TaskResult result = response.result;
+    std::uint64_t bytes = result.output.ref.bytes;
+    for (const Payload& payload : result.payloads) {
+      bytes = std::max(bytes, payload.blob.ref.bytes);
+    }
     std::string defect;
     if (response.weights != request_.input.weights.ref.digest) {
       defect = "started from the wrong weights";
-    } else if (result.output.ref.bytes > task_.output_bytes_max) {  // Before it costs memory.
-      defect = fmt::format("sent a result of {} bytes; the task's limit is {}",
-                           result.output.ref.bytes,
-                           task_.output_bytes_max);
+    } else if (bytes > task_.output_bytes_max) {  // Before it costs memory.
+      defect = fmt::format(
+          "sent a result of {} bytes; the task's limit is {}", bytes, task_.output_bytes_max);
     } else if (!fetch_output(result.output, response.output_checksum)) {
       defect = "sent a delta that does not match its checksum";
     } else {
@@ -227,6 +194,7 @@ class AttemptDriver {
     if (!defect.empty()) {
       throw AttemptError(AttemptStatus::kInvalidResult, defect);
     }
+    transfers_.collect(result.payloads);
     return result;
   }
 
@@ -262,6 +230,7 @@ class AttemptDriver {
   const job::Task& task_;
   UploadTracker& uploads_;
   const AttemptHooks& hooks_;
+  TaskTransfers transfers_;
   TaskRequest request_;
   const bool confirm_start_;
   const std::chrono::milliseconds poll_interval_;

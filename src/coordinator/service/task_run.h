@@ -3,8 +3,10 @@
 
 #include <functional>
 
+#include "coordinator/ports/node_events.h"
 #include "coordinator/ports/node_link.h"
 #include "coordinator/scheduler/action.h"
+#include "coordinator/service/direct_access.h"
 #include "coordinator/service/upload_tracker.h"
 
 namespace gradmill::coordinator {
@@ -17,6 +19,8 @@ struct AttemptHooks {
   std::function<AttemptIntent()> intent;
   std::function<void(ml::FitProgress)> on_running;  ///< Called for each kRunning response.
   job::BlobLoader load;
+  ObjectStores stores{};
+  NodeAccess* access = nullptr;  ///< If null, the coordinator relays all data.
 };
 
 /// Starts an attempt, uploads the inputs that the node lacks, polls until it ends, and fetches and

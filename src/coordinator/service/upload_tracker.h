@@ -7,6 +7,7 @@
 #include <functional>
 #include <mutex>
 #include <set>
+#include <vector>
 
 #include "base/digest.h"
 
@@ -21,9 +22,12 @@ class UploadTracker {
 
   /// Counts the finished uploads. Read it before asking the node what it lacks.
   [[nodiscard]] std::uint64_t sequence();
-  /// Waits for another upload of the blob to end, then calls `send`, unless the blob was uploaded
-  /// after sequence() returned `since`. Propagates exceptions from `send`.
-  void upload(const Digest& blob, std::uint64_t since, const std::function<void()>& send);
+  /// Calls `send` with those of `blobs` that no other thread is uploading and that were not
+  /// uploaded after sequence() returned `since`. Then waits for the others, and takes over those
+  /// whose upload fails. Propagates exceptions from `send`.
+  void upload(std::vector<Digest> blobs,
+              std::uint64_t since,
+              const std::function<void(const std::vector<Digest>&)>& send);
 
  private:
   std::mutex mutex_;  // Guards the members below.

@@ -23,6 +23,13 @@ SqlRows find_entry(SqlConnection& sql, const std::string& digest) {
 
 std::string object_key(const SqlRows& entry) { return entry.empty() ? "" : entry[0][1].string(); }
 
+void log_corrupt_blob(const std::string& name) {
+  log_event({.level = LogLevel::kError,
+             .event = "blob_corrupt",
+             .fields = {{"blob", name}},
+             .message = "the blob is missing or corrupt; upload it again, or restore a backup"});
+}
+
 /// Inserts as many blobs as one transaction should hold, and returns the others.
 std::span<const Blob> insert_inline(SqlConnection& sql, std::span<const Blob> blobs) {
   std::size_t count = 0;
@@ -111,7 +118,8 @@ void BlobCatalog::commit(std::span<const Blob> blobs, const Change& change, Rese
   std::map<std::string, std::vector<Blob>> parts_of;
   for (const Blob& given : blobs) {
     const std::string digest = given.ref.digest.hex();
-    if (given.bytes == nullptr || parts_of.contains(digest) || usage_->is_intact(digest)) {
+    if (given.bytes == nullptr || loose_object_of(given) != nullptr || parts_of.contains(digest) ||
+        usage_->is_intact(digest)) {
       continue;
     }
     const std::vector<Blob> parts = split_blob(given);
@@ -124,6 +132,7 @@ void BlobCatalog::commit(std::span<const Blob> blobs, const Change& change, Rese
   }
   std::vector<std::string> unused_keys;
   const auto record_and_change = [&](SqlConnection& sql) {
+    record_loose_objects(sql, blobs, unused_keys);
     for (const auto& [digest, parts] : parts_of) {
       record_parts(sql, digest, parts, unused_keys);
     }
@@ -257,6 +266,12 @@ std::vector<Digest> BlobCatalog::missing(std::span<const BlobRef> blobs) {
 }
 
 std::optional<Blob> BlobCatalog::read(const std::string& digest, BlobCache* cache) {
+  if (const LooseObjectPtr loose = loose_.find(digest)) {
+    if (std::optional<Blob> found = load_object(loose->key, loose->ref, cache)) {
+      return found;
+    }
+    loose_.withdraw(loose);
+  }
   const SqlRows entry = find_entry(*database_.reader(), digest);
   const std::optional<Blob> found = load(digest, entry, cache);
   return found ? found : join_parts(digest, cache);
@@ -304,24 +319,30 @@ std::optional<Blob> BlobCatalog::load(const std::string& digest,
   if (entry.empty() || !expected) {
     return std::nullopt;
   }
-  const std::string key = object_key(entry);
-  const BlobRef ref{*expected, entry[0][0].integer<std::uint64_t>()};
-  std::optional<Blob> found;
-  try {
-    found = key.empty()
-                ? make_blob(entry[0][2].string())
-                : objects_->open_into(
-                      key, ref, cache != nullptr ? cache->allocate(ref.bytes) : BlobBuffer());
-  } catch (const blob::CorruptBlob&) {  // Reported below.
+  if (const std::string key = object_key(entry); !key.empty()) {
+    return load_object(key, {*expected, entry[0][0].integer<std::uint64_t>()}, cache);
   }
-  if (found && found->ref.digest == *expected) {
+  if (Blob found = make_blob(entry[0][2].string()); found.ref.digest == *expected) {
     return found;
   }
   usage_->mark_unverified(digest);
-  log_event({.level = LogLevel::kError,
-             .event = "blob_corrupt",
-             .fields = {{"blob", key.empty() ? digest : key}},
-             .message = "the blob is missing or corrupt; upload it again, or restore a backup"});
+  log_corrupt_blob(digest);
+  return std::nullopt;
+}
+
+std::optional<Blob> BlobCatalog::load_object(const std::string& key,
+                                             const BlobRef& ref,
+                                             BlobCache* cache) {
+  try {
+    if (std::optional<Blob> found = objects_->open_into(
+            key, ref, cache != nullptr ? cache->allocate(ref.bytes) : BlobBuffer())) {
+      return found;
+    }
+  } catch (const blob::CorruptBlob&) {  // Reported below.
+  }
+  usage_->mark_unverified(ref.digest.hex());
+  usage_->mark_corrupt(key);
+  log_corrupt_blob(key);
   return std::nullopt;
 }
 

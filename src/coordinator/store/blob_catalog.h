@@ -13,6 +13,7 @@
 
 #include "blob/blob_store.h"
 #include "coordinator/ports/job_store.h"
+#include "coordinator/store/loose_objects.h"
 #include "coordinator/store/sql/database.h"
 #include "coordinator/store/staged_pins.h"
 #include "coordinator/store/store_disks.h"
@@ -33,7 +34,7 @@ class BlobUsage;
 
 /// Maps digests to inline bytes or object keys, and deletes blobs that are neither referenced in
 /// the table `blob_refs` nor pinned. README.md explains why deletion is safe. Thread-safe.
-class BlobCatalog {
+class BlobCatalog final : private DirectStore {
  public:
   /// Changes rows in a write transaction. Returns the blobs that it has superseded.
   using Change = std::function<HexDigests(SqlConnection&)>;
@@ -63,6 +64,7 @@ class BlobCatalog {
   void commit_whole(std::span<const Blob> blobs, const Change& change, Reserve reserve);
   /// See JobStore.
   void check_space();
+  [[nodiscard]] DirectStore* direct();
   [[nodiscard]] StoreHealth health() const { return {disks_->measure(), failed_writes_}; }
 
   /// Returns the blobs that are not stored. The caller must have pinned them.
@@ -82,6 +84,26 @@ class BlobCatalog {
   [[nodiscard]] std::uint64_t total_bytes();
 
  private:
+  // direct_blobs.cc
+  std::optional<SignedRequest> sign_read(const BlobRef& ref,
+                                         std::uint64_t offset,
+                                         std::uint64_t bytes) override;
+  DirectUpload begin_upload(const BlobRef& ref, const std::string& md5) override;
+  void lend(const Blob& content) override;
+  [[nodiscard]] std::optional<std::string> key_of(const BlobRef& ref);
+  [[nodiscard]] LooseObjectPtr new_loose_object(const BlobRef& ref);
+  /// Returns the object that a node has uploaded for a blob with its pin or without bytes, or null.
+  [[nodiscard]] LooseObjectPtr loose_object_of(const Blob& given);
+  /// Adds rows for those `blobs` that have such an object. Adds the objects that
+  /// they replace to `unused_keys`.
+  void record_loose_objects(SqlConnection& sql,
+                            std::span<const Blob> blobs,
+                            std::vector<std::string>& unused_keys);
+
+  /// Reads and verifies an object. Returns nullopt if it is missing or corrupt.
+  [[nodiscard]] std::optional<Blob> load_object(const std::string& key,
+                                                const BlobRef& ref,
+                                                BlobCache* cache);
   [[nodiscard]] std::optional<Blob> load(const std::string& digest,
                                          const SqlRows& entry,
                                          BlobCache* cache = nullptr);
@@ -112,6 +134,8 @@ class BlobCatalog {
   std::atomic<std::uint64_t> failed_writes_ = 0;
   const std::shared_ptr<BlobUsage> usage_;  // Shared with pins, which may outlive the catalog.
   StagedPins staged_;
+  LooseObjects loose_{*objects_};
+  std::mutex lending_;
   HexDigests superseded_;  // Those that are still pinned. Guarded by the write transaction.
 };
 

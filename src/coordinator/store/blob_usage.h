@@ -74,10 +74,22 @@ class BlobUsage : public std::enable_shared_from_this<BlobUsage> {
     intact_.erase(digest);
   }
 
+  /// Records that the object with this key is missing or corrupt.
+  void mark_corrupt(const std::string& key) {
+    const std::lock_guard lock(mutex_);
+    corrupt_keys_.insert(key);
+  }
+
+  [[nodiscard]] bool is_corrupt(const std::string& key) {
+    const std::lock_guard lock(mutex_);
+    return corrupt_keys_.contains(key);
+  }
+
  private:
   std::mutex mutex_;
   std::multiset<std::string> pinned_;
   HexDigests intact_;
+  std::set<std::string> corrupt_keys_;
 };
 
 }  // namespace gradmill::coordinator::storage

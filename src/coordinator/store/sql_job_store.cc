@@ -47,6 +47,8 @@ class SqlJobStore final : public JobStore {
     return found && found->ref == ref ? found : std::nullopt;
   }
 
+  [[nodiscard]] DirectStore* direct() override { return catalog_.direct(); }
+
   [[nodiscard]] std::optional<SavedWork> saved_work(const std::string& job) override {
     return load_saved_work(backend_, job);
   }

@@ -4,7 +4,6 @@
 #include <cmath>
 #include <functional>
 #include <map>
-#include <ranges>
 #include <utility>
 
 #include <fmt/format.h>
@@ -59,11 +58,11 @@ void add_to_totals(std::vector<CandidateTotals>& all,
 /// index.
 class EnsembleKind final : public Kind, private FitObserver {
  public:
-  EnsembleKind(Definition definition, const DurableState& state, WeightDigests digests)
+  EnsembleKind(Definition definition, const DurableState& state, const KindServices& services)
       : definition_(std::move(definition)),
         fits_(definition_.shard_rows.size() == 1 ? make_whole_fits(definition_, *this)
-                                                 : make_round_fits(definition_, *this, digests)),
-        validates_on_nodes_(digests == WeightDigests::kComputed &&
+                                                 : make_round_fits(definition_, *this, services)),
+        validates_on_nodes_(services.digests == WeightDigests::kComputed &&
                             is_costly_to_validate(definition_)),
         summary_(state.summary) {
     for (std::uint32_t fit = 0; fit < summary_.round; ++fit) {
@@ -196,8 +195,8 @@ class EnsembleKind final : public Kind, private FitObserver {
     };
     if (likely_fits_.empty() || running_.empty() || first_diverged_ ||
         is_costly_to_validate(definition_) ||
-        !std::ranges::all_of(std::views::keys(running_),
-                             [&](std::uint32_t fit) { return has_other_learner(specs_[fit]); })) {
+        !std::ranges::all_of(
+            running_, [&](const auto& entry) { return has_other_learner(specs_[entry.first]); })) {
       return;
     }
     std::vector<ml::FitSpec> others = std::exchange(likely_fits_, {});
@@ -411,8 +410,8 @@ class EnsembleKind final : public Kind, private FitObserver {
 
 std::unique_ptr<Kind> make_ensemble_kind(const Definition& definition,
                                          const DurableState& state,
-                                         WeightDigests digests) {
-  return std::make_unique<EnsembleKind>(definition, state, digests);
+                                         const KindServices& services) {
+  return std::make_unique<EnsembleKind>(definition, state, services);
 }
 
 }  // namespace gradmill::job

@@ -14,6 +14,6 @@ namespace gradmill::job {
 /// on timing. Only the divergence of candidate 0 fails the job.
 [[nodiscard]] std::unique_ptr<Kind> make_ensemble_kind(const Definition& definition,
                                                        const DurableState& state,
-                                                       WeightDigests digests);
+                                                       const KindServices& services);
 
 }  // namespace gradmill::job

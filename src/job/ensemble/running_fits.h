@@ -55,6 +55,6 @@ class RunningFits {
 /// turns, so one fills the slots while another waits at its barrier.
 [[nodiscard]] std::unique_ptr<RunningFits> make_round_fits(const Definition& definition,
                                                            FitObserver& observer,
-                                                           WeightDigests digests);
+                                                           const KindServices& services);
 
 }  // namespace gradmill::job

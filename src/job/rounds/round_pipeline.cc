@@ -50,9 +50,9 @@ void RoundPipeline::submit(RoundUpdate update, TimePoint now, Effects& effects) 
   auto run = [this,
               aggregate = std::exchange(update.aggregate, {}),
               before = model(),
-              digests = setup_.digests](const BlobLoader& /*load*/,
+              digests = setup_.digests](const BlobLoader& load,
                                         const std::stop_token& stop) -> Continuation {
-    std::optional<ModelState> next = aggregate(before, stop);
+    std::optional<ModelState> next = aggregate(before, load, stop);
     if (next && digests == WeightDigests::kComputed) {
       next->weights.ref.digest = sha256(*next->weights.bytes);
     }

@@ -18,12 +18,15 @@ struct TrainingSetup {
   Definition definition;
   RoundValidator validate;
   WeightDigests digests = WeightDigests::kComputed;
+  bool has_direct_transfers = false;
 };
 
 /// The results that make up a round.
 struct RoundUpdate {
   /// Returns the next model, or nothing if its weights are not finite. Runs in a Computation.
-  std::function<std::optional<ModelState>(const ModelState&, const std::stop_token&)> aggregate;
+  std::function<std::optional<ModelState>(
+      const ModelState&, const BlobLoader&, const std::stop_token&)>
+      aggregate;
   RoundReport report;  ///< Only `tasks` and `missing` need to be set.
 };
 
@@ -40,6 +43,7 @@ class RoundPipeline {
 
   [[nodiscard]] const Definition& definition() const { return setup_.definition; }
   [[nodiscard]] const RoundsPlan& plan() const { return *definition().specification->rounds(); }
+  [[nodiscard]] bool has_direct_transfers() const { return setup_.has_direct_transfers; }
   /// Returns the number of aggregated rounds.
   [[nodiscard]] std::uint32_t rounds() const {
     return validated_.summary.round + static_cast<std::uint32_t>(unvalidated_.size());

@@ -11,10 +11,20 @@
 
 namespace gradmill::job {
 
-/// Returns the key of the output that holds the result of a WorkflowStep's task.
-[[nodiscard]] constexpr std::uint64_t output_key(TaskKey task) {
-  return std::uint64_t{task.step} << 32U | task.index;
+/// The outputs of a WorkflowStep's task. Payload n is the part kFirstPayloadPart + n.
+enum OutputPart : std::uint32_t {
+  kResultPart,
+  kPayloadListPart,  ///< The encode_binary() of the payloads, if there are any.
+  kFirstPayloadPart,
+};
+
+/// Returns the key of an output of a task. Its step must be below 2^16, and its index below 2^26.
+[[nodiscard]] constexpr std::uint64_t output_key(TaskKey task, std::uint64_t part = kResultPart) {
+  return std::uint64_t{task.step} << 46U | std::uint64_t{task.index} << 20U | part;
 }
+
+/// Returns the outputs of a task's result. Hashes the payloads that have no digests yet.
+[[nodiscard]] std::map<std::uint64_t, Blob> outputs_of(TaskKey task, TaskResult result);
 
 /// Durable results of a step's tasks, by their index in the step.
 using TaskOutputs = std::map<std::uint32_t, BlobRef>;

@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "base/binary_codec.h"
 #include "base/diagnostic.h"
 #include "base/spilled_bytes.h"
 #include "job/planted.h"
@@ -24,6 +25,9 @@ constexpr std::size_t kOpenTasksMax = 1024;
 
 /// Gives `output` its digest and stores it. Returns its pin.
 std::shared_ptr<void> store_output(Blob& output, Preparer& preparer) {
+  if (output.bytes == nullptr) {
+    return output.pin;
+  }
   const std::string_view bytes = verified_bytes(output);
   if (output.ref.digest == Digest()) {
     output = {{sha256(bytes), bytes.size()}, share_or_spill(std::string(bytes))};
@@ -51,7 +55,7 @@ class WorkflowKind final : public Kind {
       starts_ = start->follows_restart ? starts_ : 0;
       proceed(effects);
     } else if (const auto* const task = std::get_if<TaskFinished>(&event)) {
-      store_result(task->key, task->result.output, effects);
+      store_result(task->key, task->result, effects);
     } else if (std::holds_alternative<TaskDiverged>(event)) {
       effects.outcome = Outcome{false, "internal", "nodes reported that a stage diverged"};
     } else if (std::holds_alternative<Committed>(event)) {
@@ -129,7 +133,7 @@ class WorkflowKind final : public Kind {
       try {
         return [then = work(load, stop)](TimePoint /*now*/, Effects& later) { then(later); };
       } catch (const Error& error) {
-        if (error.code() != ErrorCode::kInvalidInput) {
+        if (error.code() != ErrorCode::kInvalidInput && error.code() != ErrorCode::kNotAllowed) {
           throw;
         }
         const Outcome outcome = {false, kInvalidInputReason, encode_diagnostic(error.diagnostic())};
@@ -177,22 +181,27 @@ class WorkflowKind final : public Kind {
     }
   }
 
-  void store_result(TaskKey key, const Blob& result, Effects& effects) {
+  void store_result(TaskKey key, const TaskResult& result, Effects& effects) {
     const auto run = [this, key, result, preparer = preparer_](
                          const BlobLoader& /*load*/,
                          const std::stop_token& /*stop*/) -> Continuation {
-      Blob output = result;
-      const std::shared_ptr<void> pin = store_output(output, *preparer);
-      return [this, key, output, pin](TimePoint /*now*/, Effects& later) {
+      std::map<std::uint64_t, Blob> outputs = outputs_of(key, result);
+      for (auto& [part, output] : outputs) {
+        output.pin = store_output(output, *preparer);
+      }
+      return [this, key, outputs](TimePoint /*now*/, Effects& later) {
         if (step_->counted != nullptr) {
           summary_.*step_->counted += open_.at(key);
         }
-        const auto on_durable = [this, key, pin, ref = output.ref](Effects& last) {
-          outputs_[output_key(key)] = unreported_[key.index] = ref;
+        const auto on_durable = [this, key, outputs](Effects& last) {
+          for (const auto& [part, output] : outputs) {
+            outputs_[part] = output.ref;
+          }
+          unreported_[key.index] = outputs_[output_key(key)];
           open_.erase(key);
           proceed(last);
         };
-        commit(later, on_durable).outputs[output_key(key)] = output;
+        commit(later, on_durable).outputs = outputs;
       };
     };
     effects.computations.push_back({run});
@@ -213,6 +222,19 @@ class WorkflowKind final : public Kind {
 };
 
 }  // namespace
+
+std::map<std::uint64_t, Blob> outputs_of(TaskKey task, TaskResult result) {
+  std::map<std::uint64_t, Blob> outputs = {{output_key(task), std::move(result.output)}};
+  for (std::uint64_t part = kFirstPayloadPart; Payload & payload : result.payloads) {
+    hash_payload(payload);
+    payload.md5.clear();
+    outputs[output_key(task, part++)] = payload.blob;
+  }
+  if (!result.payloads.empty()) {
+    outputs[output_key(task, kPayloadListPart)] = make_blob(encode_binary(result.payloads));
+  }
+  return outputs;
+}
 
 std::unique_ptr<Kind> make_workflow_kind(const Definition& definition,
                                          const DurableState& state,

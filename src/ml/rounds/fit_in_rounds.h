@@ -59,6 +59,33 @@ inline void append_shard_rows(HeldOut part, std::size_t shard, std::size_t shard
   to.append(part);
 }
 
+/// One of `count` parts of a model's parameters.
+struct Slice {
+  std::uint32_t index = 0;
+  std::uint32_t count = 1;
+};
+
+/// Divides the merging of a fit among machines (ScatterReduce, Jiang et al. 2021). Each slice has a
+/// RoundState of its own, which begins as that of FitInRounds::start(). All slices end in the same
+/// round, and the first has the fit's progress and result. These are the same for any number of
+/// slices. Its methods behave like those of FitInRounds.
+class RoundSlicing {
+ public:
+  virtual ~RoundSlicing() = default;
+
+  /// Returns the constant size of RoundState::blobs, which is at most 4.
+  [[nodiscard]] virtual std::size_t state_blobs() const = 0;
+  /// Estimates the size of a shard's answers.
+  [[nodiscard]] virtual std::uint64_t answer_bytes() const = 0;
+  /// Takes the message of each slice, and returns an answer for each.
+  [[nodiscard]] virtual std::vector<std::string> run(const ShardOfFit& shard,
+                                                     std::span<const std::string_view> messages,
+                                                     const FitControl& control) const = 0;
+  [[nodiscard]] virtual RoundState merge(std::span<const Blob> state,
+                                         std::span<const std::string_view> answers,
+                                         Slice slice) const = 0;
+};
+
 /// A bulk-synchronous fit (Valiant 1990): in each round, every shard answers the same message, and
 /// the answers are merged in shard order. Each shard must be a random sample of the rows.
 ///
@@ -93,6 +120,9 @@ class FitInRounds {
                                          std::span<const std::string_view> answers,
                                          double seconds) const = 0;
   [[nodiscard]] virtual std::uint64_t answer_bytes_max() const = 0;
+
+  /// Returns null unless merging can be divided. The result lives as long as this object.
+  [[nodiscard]] virtual const RoundSlicing* slicing() const { return nullptr; }
 };
 
 }  // namespace gradmill::ml

@@ -58,7 +58,45 @@ bool finite(std::string_view bytes, Bits infinity) {
   return largest < infinity;
 }
 
+/// Returns the weighted sums of the elements [first, first + size) of the deltas.
+template <class T>
+Strip sum_strip(std::span<const WeightedDelta> deltas, std::size_t first, std::size_t size) {
+  Strip sums = Strip::Zero(static_cast<Eigen::Index>(size));
+  for (const WeightedDelta& shard : deltas) {
+    sums += static_cast<double>(shard.rows) *
+            elements<T>(shard.delta, first, size).template cast<double>();
+  }
+  return sums;
+}
+
 }  // namespace
+
+std::string weighted_sum(std::span<const WeightedDelta> deltas, Precision precision) {
+  const std::size_t count = deltas.front().delta.size() / element_bytes(precision);
+  std::string bytes(count * sizeof(double), '\0');
+  for (std::size_t begin = 0; begin < count; begin += kStrip) {
+    const std::size_t size = std::min(kStrip, count - begin);
+    const Strip sums = precision == Precision::kDouble ? sum_strip<double>(deltas, begin, size)
+                                                       : sum_strip<float>(deltas, begin, size);
+    std::memcpy(&bytes[begin * sizeof(double)], sums.data(), size * sizeof(double));
+  }
+  return bytes;
+}
+
+ServerStep::ServerStep(std::string_view weights,
+                       WeightedDelta sum,
+                       Precision precision,
+                       const ServerRule& rule,
+                       const ServerState& before)
+    : weights_(weights),
+      precision_(precision),
+      rule_(rule),
+      before_(before),
+      rows_(static_cast<double>(sum.rows)),
+      sum_(sum.delta) {
+  GRADMILL_CHECK(sum.rows > 0 &&
+                 sum_.size() == weights.size() / element_bytes(precision) * sizeof(double));
+}
 
 ServerStep::ServerStep(std::string_view weights,
                        std::vector<WeightedDelta> deltas,
@@ -108,9 +146,9 @@ void ServerStep::make(std::size_t first, std::size_t last) {
   next_.resize(last * sizeof(T));
   for (std::size_t begin = first; begin < last; begin += kStrip) {
     const std::size_t size = std::min(kStrip, last - begin);
-    sum<T>(begin, size);
-    Strip direction =
-        Eigen::Map<const Strip>(sums_.data(), static_cast<Eigen::Index>(size)) / rows_;
+    Strip direction = deltas_.empty() ? Strip(elements<double>(sum_, begin, size))
+                                      : sum_strip<T>(deltas_, begin, size);
+    direction /= rows_;
     if (has_momentum) {
       Eigen::Map<Strip> velocity(after_.velocity.data() + begin, direction.size());
       direction = velocity = rule_.momentum * velocity + direction;
@@ -119,16 +157,6 @@ void ServerStep::make(std::size_t first, std::size_t last) {
     const Eigen::Array<T, Eigen::Dynamic, 1> next =
         (elements<T>(weights_, begin, size).template cast<double>() + step).template cast<T>();
     std::memcpy(next_.data() + begin * sizeof(T), next.data(), size * sizeof(T));
-  }
-}
-
-template <class T>
-void ServerStep::sum(std::size_t first, std::size_t size) {
-  sums_.assign(size, 0);
-  Eigen::Map<Eigen::ArrayXd> sums(sums_.data(), static_cast<Eigen::Index>(size));
-  for (const WeightedDelta& shard : deltas_) {
-    sums += static_cast<double>(shard.rows) *
-            elements<T>(shard.delta, first, size).template cast<double>();
   }
 }
 

@@ -53,6 +53,10 @@ struct WeightedDelta {
                                       const ServerRule& rule,
                                       ServerState& state);
 
+/// Returns the sum of the deltas times their rows, as little-endian doubles. The sums of
+/// consecutive slices of the deltas can be concatenated, and given to ServerStep.
+[[nodiscard]] std::string weighted_sum(std::span<const WeightedDelta> deltas, Precision precision);
+
 /// Averages the shards' parameter updates and applies them to the model weights in small chunks, so
 /// that the caller can do other work in between. The result is bit-identical to that of
 /// server_step(). Not thread-safe.
@@ -63,6 +67,13 @@ class ServerStep {
   /// outlive this object.
   ServerStep(std::string_view weights,
              std::vector<WeightedDelta> deltas,
+             Precision precision,
+             const ServerRule& rule,
+             const ServerState& before);
+
+  /// The same for the weighted_sum() of the deltas, with the sum of their rows.
+  ServerStep(std::string_view weights,
+             WeightedDelta sum,
              Precision precision,
              const ServerRule& rule,
              const ServerState& before);
@@ -79,18 +90,13 @@ class ServerStep {
  private:
   template <class T>
   void make(std::size_t first, std::size_t last);
-  /// Sums the shards' updates to the parameters [first, first + size), weighted by row count, into
-  /// an internal buffer.
-  template <class T>
-  void sum(std::size_t first, std::size_t size);
-
   std::string_view weights_;
   std::vector<WeightedDelta> deltas_;
   Precision precision_;
   ServerRule rule_;
   const ServerState& before_;
   double rows_ = 0;
-  std::vector<double> sums_;
+  std::string_view sum_;  // Replaces `deltas_`.
   // The weights and optimiser state computed so far.
   std::string next_;
   ServerState after_;

@@ -92,12 +92,13 @@ ml::CrossTablesPtr take_crosses(StoredModel& stored, std::uint32_t row_width) {
   if (!stored.metadata.contains("crosses")) {
     return nullptr;
   }
-  const auto tensors = std::ranges::stable_partition(stored.tensors, [](const ml::Tensor& tensor) {
+  std::vector<ml::Tensor>& all = stored.tensors;
+  const auto first = std::stable_partition(all.begin(), all.end(), [](const ml::Tensor& tensor) {
     return !tensor.name.starts_with(ml::CrossTables::kTensorPrefix);
   });
   auto crosses = std::make_shared<const ml::CrossTables>(
-      ml::CrossTables::load(stored.take("crosses"), tensors, row_width));
-  stored.tensors.erase(tensors.begin(), tensors.end());
+      ml::CrossTables::load(stored.take("crosses"), std::span(first, all.end()), row_width));
+  all.erase(first, all.end());
   return crosses;
 }
 

@@ -224,7 +224,8 @@ TrainingJob make_image_training_job(const Manifest& manifest,
 std::vector<FileContent> table_texts(const EncodedTable& encoded) {
   std::vector<FileContent> texts;
   for (const auto* const outputs : {&encoded.training, &encoded.validation}) {
-    for (const Blob& output : *outputs) {
+    for (const EncodedPart& part : *outputs) {
+      const Blob& output = part.summary;
       const EncodedPartition partition(stage_result(output));
       for (const std::string_view text : partition.texts) {
         const auto offset = static_cast<std::uint64_t>(text.data() - output.bytes->data());
@@ -238,7 +239,8 @@ std::vector<FileContent> table_texts(const EncodedTable& encoded) {
 
 TrainingJob make_text_training_job(EncodedTable encoded,
                                    const TrainingOptions& options,
-                                   ItemEmbeddings embeddings) {
+                                   ItemEmbeddings embeddings,
+                                   const BlobLoader& load) {
   const Digest empty = sha256("");
   bool uses_empty = false;
   FailedItems failed;
@@ -251,7 +253,7 @@ TrainingJob make_text_training_job(EncodedTable encoded,
     uses_empty = uses_empty || key == empty;
     return embedding_at(embeddings, key);
   };
-  TrainingJob job = join_partitions(std::move(encoded), options, embedding_of);
+  TrainingJob job = join_partitions(std::move(encoded), options, embedding_of, load);
   finish_job(job, options);
   if (!uses_empty) {  // The note counts only the user's texts.
     embeddings.computed.erase(empty);

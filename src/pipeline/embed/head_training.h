@@ -30,9 +30,10 @@ void check_image_set(const ImageSet& images, const TrainingOptions& options);
 /// stands in for the texts that fail.
 [[nodiscard]] std::vector<FileContent> table_texts(const EncodedTable& encoded);
 
-/// Joins an encoded table with the embeddings of its table_texts().
+/// Joins an encoded table with the embeddings of its table_texts(). `load` provides its stripes.
 [[nodiscard]] TrainingJob make_text_training_job(EncodedTable encoded,
                                                  const TrainingOptions& options,
-                                                 ItemEmbeddings embeddings);
+                                                 ItemEmbeddings embeddings,
+                                                 const BlobLoader& load);
 
 }  // namespace gradmill::pipeline

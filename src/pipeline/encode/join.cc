@@ -2,8 +2,8 @@
 
 #include <algorithm>
 #include <bitset>
-#include <cstring>
 #include <deque>
+#include <numeric>
 
 #include <fmt/core.h>
 
@@ -11,48 +11,37 @@
 #include "base/stop.h"
 #include "model/evaluation/trained_model.h"
 #include "pipeline/encode/partition_encoding.h"
-#include "pipeline/encode/repeated_rows.h"
-#include "pipeline/encode/stored_shards.h"
+#include "pipeline/encode/shard_stages.h"
 #include "pipeline/plan/head_recipe.h"
 #include "pipeline/plan/outliers.h"
 #include "pipeline/plan/plan_notes.h"
 #include "pipeline/plan/sample_weights.h"
-#include "pipeline/split/stage_runner.h"
-#include "protocol/row_mask.h"
 #include "protocol/specification_check.h"
 #include "table/profile/diagnostics.h"
 
 namespace gradmill::pipeline {
 namespace {
 
-/// Returns an element of a shard's section, or `absent` if the shard lacks that section.
-template <class T>
-T section_value(std::string_view section, std::size_t index, T absent = {}) {
-  if (!section.empty()) {
-    std::memcpy(&absent, &section[index * sizeof(T)], sizeof(T));
-  }
-  return absent;
-}
-
 /// A stripe, and the partition that it belongs to.
 struct Part {
   const EncodedPartition* partition;
-  const Stripe* stripe;
+  Blob stripe;
 };
 
 /// The encoded partitions of one table.
 struct Stripes {
-  explicit Stripes(std::span<const Blob> outputs) {
-    for (const Blob& output : outputs) {
-      const EncodedPartition& partition = partitions.emplace_back(stage_result(output));
+  explicit Stripes(std::span<const EncodedPart> outputs) {
+    for (const EncodedPart& output : outputs) {
+      const EncodedPartition& partition = partitions.emplace_back(stage_result(output.summary));
       unlabelled += partition.unlabelled;
       outliers = {outliers.rows + partition.outliers.rows,
                   (outliers.rows > 0 ? outliers : partition.outliers).first};
       for (const auto& [column, cells] : partition.invalid) {
         invalid.try_emplace(column, InvalidCells{0, cells.first}).first->second.rows += cells.rows;
       }
-      for (const auto& [shard, stripe] : partition.stripes) {
-        by_shard[shard].push_back({&partition, &stripe});
+      BinaryReader::require(partition.shards.size() == output.stripes.size());
+      for (std::size_t n = 0; n < output.stripes.size(); ++n) {
+        by_shard[partition.shards[n]].push_back({&partition, output.stripes[n]});
       }
     }
   }
@@ -64,68 +53,277 @@ struct Stripes {
   InvalidCells outliers;
 };
 
-/// Returns slices of the `stripes`, which belong to `parts`, in the order of their ranks.
-std::vector<formats::ShardView> merge_by_rank(std::span<const Part> parts,
-                                              const std::vector<formats::ShardView>& stripes) {
-  if (stripes.size() == 1) {
-    return stripes;
+/// The shards of one task.
+struct ShardGroup {
+  bool is_training = false;
+  JoinRequest request{};
+  std::vector<Part> parts{};
+  std::uint64_t bytes = 0;  ///< Of the parts.
+  JoinedShards joined{};
+  std::vector<Blob> shards{};
+
+  [[nodiscard]] std::vector<Blob> stripes() const {
+    std::vector<Blob> blobs;
+    std::ranges::transform(parts, std::back_inserter(blobs), &Part::stripe);
+    return blobs;
   }
-  struct Slice {
-    std::uint32_t rank, stripe, first, rows;
-  };
-  std::vector<Slice> slices;
-  for (std::uint32_t n = 0; n < parts.size(); ++n) {
-    for (std::uint32_t first = 0; const RankRun run : parts[n].stripe->runs) {
-      slices.push_back({run.rank, n, first, run.rows});
-      first += run.rows;
-    }
-  }
-  std::ranges::stable_sort(slices, {}, &Slice::rank);
-  std::vector<formats::ShardView> views;
-  views.reserve(slices.size());
-  for (const Slice& slice : slices) {
-    views.push_back(formats::slice_shard(stripes[slice.stripe], slice.first, slice.rows));
-  }
-  return views;
+};
+
+void add_vector(std::vector<double>& sums, const std::vector<double>& values) {
+  sums.resize(sums.empty() ? values.size() : sums.size());
+  BinaryReader::require(sums.size() == values.size());
+  std::ranges::transform(sums, values, sums.begin(), std::plus());
 }
 
 class Join {
  public:
-  Join(TablePlan plan, const TrainingOptions& options, const EmbeddingOf& embedding_of)
-      : plan_(std::move(plan)), options_(options), embedding_of_(embedding_of) {}
+  /// The arguments must outlive this object. `embedding_of` may be empty.
+  Join(EncodedTable& encoded,
+       const TrainingOptions& options,
+       StageRunner& runner,
+       const EmbeddingOf& embedding_of)
+      : plan_(encoded.plan),
+        options_(options),
+        runner_(runner),
+        embedding_of_(embedding_of),
+        of_training_(encoded.training),
+        of_validation_(encoded.validation),
+        has_validation_table_(!encoded.validation.empty()) {}
 
-  void add_training_table(const Stripes& stripes) {
-    const std::uint32_t shards = plan_.training.placement.training_shards;
-    std::vector<Part> parts;
-    for (auto next = stripes.by_shard.begin(); next != stripes.by_shard.lower_bound(shards);
-         ++next) {
-      std::ranges::copy(next->second, std::back_inserter(parts));
+  TrainingJob run() {
+    make_groups();
+    embedding_of_ ? join_here() : join_in_tasks();
+    recount();
+    report_exact_counts(of_training_);
+    report_outliers(of_training_.outliers);
+    if (has_validation_table_) {
+      report_validation_table();
     }
-    check_folds_have_rows(parts);
-    const std::vector<double> factors = weigh_classes(parts);
-    for (const auto& [shard, of_shard] : stripes.by_shard) {
-      if (shard < shards) {
-        training_.push_back(join_shard(of_shard, factors));
-      } else {
-        validation_.push_back(join_shard(of_shard, {}));
+    standardize();
+    relax_convergence_test();
+    if (plan_.join.reports_repeats) {
+      RepeatedRows repeats = repeated_rows_of({hashes_, occurrences_});
+      training().table.unrepeated_rows = std::move(repeats.unrepeated);
+      if (!repeats.diagnostic.message.empty()) {
+        (repeats.look_copied ? plan_.schema.warnings : plan_.schema.notes)
+            .push_back(std::move(repeats.diagnostic));
       }
     }
-    report_exact_counts(stripes);
-    report_outliers(stripes.outliers);
+    return finish();
   }
 
-  void add_validation_table(const Stripes& stripes) {
-    for (const auto& [shard, parts] : stripes.by_shard) {
-      validation_.push_back(join_shard(parts, {}));
+ private:
+  using Shards = std::vector<const std::vector<Part>*>;
+
+  TrainingPlan& training() { return plan_.specification.training(); }
+
+  [[nodiscard]] Compared compared() const {
+    return has_validation_table_ ? Compared::kFeaturesAndLabels : Compared::kFeatures;
+  }
+
+  /// Regression targets and embeddings are always standardized, and other features only on request.
+  [[nodiscard]] Moments moments() const {
+    return plan_.join.standardizes_features ? Moments::kOfAll
+           : plan_.training.labels.empty()  ? Moments::kOfTargets
+                                            : Moments::kNone;
+  }
+
+  [[nodiscard]] std::uint64_t rows(bool of_training) const {
+    std::uint64_t sum = 0;
+    for (const ShardGroup& group : groups_) {
+      sum += group.is_training == of_training
+                 ? std::reduce(group.joined.rows.begin(), group.joined.rows.end())
+                 : 0;
     }
-    report_outliers(stripes.outliers);
-    if (stripes.unlabelled > 0) {
+    return sum;
+  }
+
+  void make_groups() {
+    Shards trained;
+    Shards held_out;
+    for (const auto& [shard, parts] : of_training_.by_shard) {
+      (shard < plan_.training.placement.training_shards ? trained : held_out).push_back(&parts);
+    }
+    for (const auto& [shard, parts] : of_validation_.by_shard) {
+      held_out.push_back(&parts);
+    }
+    require_input(!trained.empty(), "the table has no usable rows");
+    check_folds_have_rows();
+    const bool reports_repeats = plan_.join.reports_repeats;
+    add_groups(trained,
+               true,
+               has_validation_table_ || (reports_repeats && held_out.empty()),
+               {.compared = compared(),
+                .class_factors = weigh_classes(),
+                .moments = moments(),
+                .sampled_shards = plan_.join.has_robust_targets ? trained.size() : 0});
+    add_groups(held_out, false, has_validation_table_ || reports_repeats, {.compared = compared()});
+  }
+
+  void add_groups(const Shards& shards,
+                  bool is_training,
+                  bool hashes_rows,
+                  const JoinRequest& request) {
+    constexpr std::uint64_t kGroupBytes = std::uint64_t{8} << 20U;
+    for (std::size_t n = 0; n < shards.size(); ++n) {
+      std::uint64_t bytes = 0;
+      for (const Part& part : *shards[n]) {
+        bytes += part.stripe.ref.bytes;
+      }
+      if (n == 0 || groups_.back().bytes + bytes > kGroupBytes) {
+        groups_.push_back({is_training, request});
+      }
+      ShardGroup& group = groups_.back();
+      group.bytes += bytes;
+      group.request.stripes.push_back(shards[n]->size());
+      group.request.hashed_rows.push_back(hashes_rows ? interleaved_rows(n, shards.size()) : 0);
+      std::ranges::copy(*shards[n], std::back_inserter(group.parts));
+    }
+  }
+
+  /// Hashing may leave a fold of a small class of rows empty.
+  void check_folds_have_rows() const {
+    const EnsemblePlan* const ensemble = plan_.specification.ensemble();
+    if (ensemble == nullptr || !plan_.training.placement.hashed) {
+      return;
+    }
+    const std::uint32_t folds = ensemble->portfolio.folds();
+    std::bitset<UINT8_MAX + 1> used;
+    for (const EncodedPartition& partition : of_training_.partitions) {
+      for (const std::uint8_t block : partition.blocks) {
+        used.set(block % folds);
+      }
+    }
+    if (used.count() < folds) {
+      throw invalid_option("members",
+                           fmt::format("the table has too few usable rows for {} folds", folds));
+    }
+  }
+
+  /// Returns the factor of each class in the weights of the training rows, or nothing.
+  std::vector<double> weigh_classes() {
+    if (options_.class_weights.empty()) {
+      return {};
+    }
+    std::vector<double> totals(plan_.training.labels.size());
+    for (const EncodedPartition& partition : of_training_.partitions) {
+      for (const auto& [label, weight] : partition.class_weights) {
+        totals.at(label) += weight;
+      }
+    }
+    std::vector<double> factors =
+        class_factors(plan_.training.labels, options_.class_weights, totals);
+    if (training().has_sample_weights) {
+      training().class_weights = factors;
+    }
+    return factors;
+  }
+
+  /// Returns a task's size in the rows of a typical table.
+  [[nodiscard]] static std::uint64_t size_of(const ShardGroup& group) {
+    return 1 + group.bytes / 64;
+  }
+
+  void join_in_tasks() {
+    std::vector<StageCall> calls;
+    for (const ShardGroup& group : groups_) {
+      calls.push_back({job::stage_input("join", encode_binary(group.request), group.stripes()),
+                       size_of(group)});
+    }
+    for (auto group = groups_.begin(); StageOutput & output : runner_.run(std::move(calls))) {
+      group->joined = decode_binary<JoinedShards>(stage_result(runner_.load(output.result)));
+      group->shards = std::move(output.parts);
+      BinaryReader::require(group->shards.size() == group->request.stripes.size() &&
+                            group->shards.size() == group->joined.rows.size());
+      ++group;
+    }
+  }
+
+  void join_here() {
+    for (ShardGroup& group : groups_) {
+      const auto embedding = [&](std::size_t attachment, float text) {
+        const std::vector<std::string_view>& texts = group.parts[attachment].partition->texts;
+        BinaryReader::require(text >= 0 && text < static_cast<float>(texts.size()));
+        return embedding_of_(texts[static_cast<std::size_t>(text)]);
+      };
+      std::vector<Blob> stripes = group.stripes();
+      std::ranges::transform(
+          stripes, stripes.begin(), std::bind_front(&StageRunner::load_part, &runner_));
+      const auto keep = [&](const Payload& shard) { group.shards.push_back(shard.blob); };
+      group.joined = join_shards(group.request,
+                                 {"", stripes, 1, options_.stop, keep},
+                                 {plan_.training.text_columns.size(), embedding});
+    }
+  }
+
+  /// Sets `hashes_` to those of the training shards, followed by those of the others.
+  void collect_hashes() {
+    for (const bool of_training : {true, false}) {
+      std::vector<std::vector<std::uint64_t>> by_shard;
+      for (const ShardGroup& group : groups_) {
+        if (group.is_training == of_training) {
+          std::ranges::copy(group.joined.hashes, std::back_inserter(by_shard));
+        }
+      }
+      training_hashes_ = hashes_.size();
+      std::ranges::copy(interleave(by_shard), std::back_inserter(hashes_));
+    }
+    occurrences_.resize(hashes_.size());
+  }
+
+  /// Runs the second pass, which finds the variances and the occurrences of the hashed rows.
+  void recount() {
+    collect_hashes();
+    for (const ShardGroup& group : groups_) {
+      if (group.is_training) {
+        add_vector(mean_, group.joined.sums);
+      }
+    }
+    for (const auto count = static_cast<double>(rows(true)); double& value : mean_) {
+      value /= count;
+    }
+    const Blob hashes = make_blob(encode_binary(hashes_));
+    std::vector<StageCall> calls;
+    for (const ShardGroup& group : groups_) {
+      const RecountRequest request = {
+          group.request.moments,
+          mean_,
+          !hashes_.empty() && (group.is_training || !has_validation_table_),
+          compared()};
+      std::vector<Blob> attachments = group.shards;
+      attachments.resize(attachments.size() + (request.counts_rows ? 1 : 0), hashes);
+      if (request.counts_rows || request.moments != Moments::kNone) {
+        calls.push_back(
+            {job::stage_input("recount", encode_binary(request), std::move(attachments)),
+             size_of(group)});
+      }
+    }
+    for (const StageOutput& output : runner_.run(std::move(calls))) {
+      const auto counted = decode_binary<Recount>(stage_result(runner_.load(output.result)));
+      if (!counted.squares.empty()) {
+        add_vector(squares_, counted.squares);
+      }
+      for (const auto& [index, count] : counted.occurrences) {
+        BinaryReader::require(index < occurrences_.size());
+        occurrences_[index] =
+            static_cast<std::uint8_t>(std::min(UINT8_MAX, occurrences_[index] + count));
+      }
+    }
+    BinaryReader::require(squares_.size() == mean_.size());
+  }
+
+  void report_validation_table() {
+    report_outliers(of_validation_.outliers);
+    if (of_validation_.unlabelled > 0) {
       plan_.schema.warnings.push_back(
           {.code = "missing_labels",
            .message = fmt::format("validation rows without a label: {}; these rows are excluded",
-                                  stripes.unlabelled)});
+                                  of_validation_.unlabelled)});
     }
-    if (const auto [leaked, checked] = find_leaked_rows(training_, validation_, kMaskedRowsMax);
+    const std::size_t split = training_hashes_;
+    if (const auto [leaked, checked] = leaked_rows_of(
+            {std::span(hashes_).first(split), std::span(occurrences_).first(split)},
+            {std::span(hashes_).subspan(split), std::span(occurrences_).subspan(split)});
         !leaked.empty()) {
       plan_.schema.warnings.push_back(
           {.code = "optimistic_validation",
@@ -139,121 +337,21 @@ class Join {
   }
 
   TrainingJob finish() {
-    standardize();
-    relax_convergence_test();
-    if (plan_.join.reports_repeats) {
-      RepeatedRows repeats = find_repeated_rows(training_, validation_);
-      training().table.unrepeated_rows = std::move(repeats.unrepeated);
-      if (!repeats.diagnostic.message.empty()) {
-        (repeats.look_copied ? plan_.schema.warnings : plan_.schema.notes)
-            .push_back(std::move(repeats.diagnostic));
-      }
-    }
-    std::ranges::transform(training_, std::back_inserter(plan_.specification.shards), &Blob::ref);
-    std::ranges::transform(validation_, std::back_inserter(training().validation), &Blob::ref);
-    std::ranges::move(validation_, std::back_inserter(training_));
-    return {std::move(plan_.specification), std::move(training_), std::move(plan_.schema)};
-  }
-
- private:
-  TrainingPlan& training() { return plan_.specification.training(); }
-
-  /// Hashing may leave a fold of a small class of rows empty.
-  void check_folds_have_rows(std::span<const Part> parts) const {
-    require_input(!parts.empty(), "the table has no usable rows");
-    const EnsemblePlan* const ensemble = plan_.specification.ensemble();
-    if (ensemble == nullptr || !plan_.training.placement.hashed) {
-      return;
-    }
-    const std::uint32_t folds = ensemble->portfolio.folds();
-    std::bitset<UINT8_MAX + 1> used;
-    for (const Part& part : parts) {
-      const std::string_view blocks = part.stripe->rows.blocks;
-      for (std::size_t row = 0; row < blocks.size() && used.count() < folds; ++row) {
-        used.set(static_cast<std::uint8_t>(blocks[row]) % folds);
-      }
-    }
-    if (used.count() < folds) {
-      throw invalid_option("members",
-                           fmt::format("the table has too few usable rows for {} folds", folds));
-    }
-  }
-
-  /// Returns the factor of each class in the weights of the training rows, or nothing.
-  std::vector<double> weigh_classes(std::span<const Part> parts) {
-    if (options_.class_weights.empty()) {
-      return {};
-    }
-    std::vector<double> totals(plan_.training.labels.size());
-    for (const Part& part : parts) {
-      const formats::ShardView& rows = part.stripe->rows;
-      for (std::size_t row = 0; row < rows.rows; ++row) {
-        totals.at(section_value<std::uint16_t>(rows.labels, row)) +=
-            section_value(rows.weights, row, 1.0F);
-      }
-    }
-    std::vector<double> factors =
-        class_factors(plan_.training.labels, options_.class_weights, totals);
-    if (training().has_sample_weights) {
-      training().class_weights = factors;
-    }
-    return factors;
-  }
-
-  /// Returns the features of a stripe as floats, with embeddings instead of the indices of texts.
-  [[nodiscard]] std::vector<float> expand_features(const Part& part) const {
-    const formats::ShardView& rows = part.stripe->rows;
-    if (!rows.has_floats) {
-      const auto* const bytes = reinterpret_cast<const std::uint8_t*>(rows.values.data());
-      return {bytes, bytes + rows.values.size()};
-    }
-    const std::size_t texts = plan_.training.text_columns.size();
-    std::vector<float> values;
-    for (std::size_t n = 0; n < std::size_t{rows.rows} * rows.features; ++n) {
-      const auto value = section_value<float>(rows.values, n);
-      if (n % rows.features + texts < rows.features) {
-        values.push_back(value);
-        continue;
-      }
-      BinaryReader::require(value >= 0 && value < static_cast<float>(part.partition->texts.size()));
-      const std::span<const float> embedding =
-          embedding_of_(part.partition->texts[static_cast<std::size_t>(value)]);
-      values.insert(values.end(), embedding.begin(), embedding.end());
-    }
-    return values;
-  }
-
-  /// Multiplies the weights by `class_factors`, unless that is empty.
-  [[nodiscard]] Blob join_shard(std::span<const Part> parts,
-                                std::span<const double> class_factors) const {
-    throw_if_stopped(options_.stop);
-    std::deque<std::vector<float>> owners;
-    const auto view_of = [&](std::vector<float> values) {
-      const std::vector<float>& kept = owners.emplace_back(std::move(values));
-      return std::string_view(reinterpret_cast<const char*>(kept.data()),
-                              kept.size() * sizeof(float));
-    };
-    const bool has_floats =
-        std::ranges::any_of(parts, [](const Part& part) { return part.stripe->rows.has_floats; });
-    std::vector<formats::ShardView> stripes;
-    for (const Part& part : parts) {
-      formats::ShardView& rows = stripes.emplace_back(part.stripe->rows);
-      if (rows.has_floats != has_floats || !plan_.training.text_columns.empty()) {
-        rows.values = view_of(expand_features(part));
-        rows.features = static_cast<std::uint32_t>(rows.values.size() / sizeof(float) / rows.rows);
-        rows.has_floats = true;
-      }
-      if (!class_factors.empty()) {
-        std::vector<float> weights(rows.rows);
-        for (std::size_t row = 0; row < rows.rows; ++row) {
-          weights[row] =
-              stored_weight(section_value(rows.weights, row, 1.0F) *
-                            class_factors[section_value<std::uint16_t>(rows.labels, row)]);
+    TrainingJob job;
+    for (const ShardGroup& group : groups_) {
+      for (std::size_t n = 0; const Blob& shard : group.shards) {
+        (group.is_training ? plan_.specification.shards : training().validation)
+            .push_back(shard.ref);
+        if (const std::uint64_t count = group.joined.rows[n++]; shard.bytes == nullptr) {
+          job.stored_rows[shard.ref] = count;
+        } else {
+          job.blobs.push_back(shard);
         }
-        rows.weights = view_of(std::move(weights));
       }
     }
-    return store_joined_shard(merge_by_rank(parts, stripes));
+    job.specification = std::move(plan_.specification);
+    job.schema = std::move(plan_.schema);
+    return job;
   }
 
   /// Replaces the counts of the sample in warnings, and adds the warnings that it has missed.
@@ -284,34 +382,36 @@ class Join {
     if (outliers.rows == 0) {
       return;
     }
-    std::uint64_t rows = outliers.rows;
-    for (const Blob& shard : validation_) {
-      rows += formats::view_shard(*shard.bytes).rows;
-    }
     Diagnostics& warnings = plan_.schema.warnings;
     std::erase_if(warnings,
                   [](const Diagnostic& warning) { return warning.code == "validation_outliers"; });
     warnings.push_back({.code = "validation_outliers",
-                        .message = outliers_message(outliers.rows, rows, outliers.first, true)});
+                        .message = outliers_message(
+                            outliers.rows, outliers.rows + rows(false), outliers.first, true)});
     training().table.outliers_removed = true;
   }
 
-  /// Regression targets and embeddings are always standardized, and other features only on request.
   void standardize() {
-    ml::Standardization moments;
-    if (plan_.join.standardizes_features) {
-      moments = full_standardization(training_);
-    } else if (plan_.training.labels.empty()) {
-      moments = target_standardization(training_);
+    ml::Standardization moments =
+        ml::standardization_from(mean_, squares_, static_cast<double>(rows(true)));
+    if (this->moments() == Moments::kOfTargets) {
+      moments.mean.insert(moments.mean.begin(), groups_.front().joined.features, 0);
+      moments.deviation.insert(moments.deviation.begin(), groups_.front().joined.features, 1);
     }
-    if (plan_.join.has_robust_targets) {
-      use_robust_target_scale(moments, training_);
-    }
-    if (const std::size_t width = plan_.join.embedding_width; width > 0) {
-      std::vector<ml::Shard> shards;
-      for (const Blob& shard : training_) {
-        shards.push_back(formats::decode_shard(*shard.bytes));
+    std::vector<std::vector<double>> targets;
+    std::vector<ml::Shard> shards;
+    const std::size_t width = plan_.join.embedding_width;
+    for (const ShardGroup& group : groups_) {
+      targets.resize(std::max(targets.size(), group.joined.sampled_targets.size()));
+      for (std::size_t k = 0; const std::vector<double>& values : group.joined.sampled_targets) {
+        std::ranges::copy(values, std::back_inserter(targets[k++]));
       }
+      for (std::size_t n = 0; n < group.shards.size() && group.is_training && width > 0; ++n) {
+        shards.push_back(formats::decode_shard(*runner_.load_part(group.shards[n]).bytes));
+      }
+    }
+    use_robust_target_scale(moments, std::move(targets));
+    if (width > 0) {
       standardize_embeddings(moments,
                              shards,
                              shards.front().features - plan_.training.text_columns.size() * width,
@@ -329,37 +429,64 @@ class Join {
   /// The default tolerance of gradient descent was tuned on small unscaled integers. On other data
   /// it mistakes the slow start for convergence.
   void relax_convergence_test() {
-    const auto has_floats = [](const Blob& shard) {
-      return formats::view_shard(*shard.bytes).has_floats;
+    const auto has_floats = [](const ShardGroup& group) {
+      return group.is_training && group.joined.has_floats;
     };
     if (options_.shards_by_file() && !options_.given.contains("min-loss-change") &&
-        (options_.standardize || std::ranges::any_of(training_, has_floats))) {
+        (options_.standardize || std::ranges::any_of(groups_, has_floats))) {
       plan_.specification.rounds()->rule.min_loss_change = 0;
     }
   }
 
-  TablePlan plan_;
+  TablePlan& plan_;
   const TrainingOptions& options_;
+  StageRunner& runner_;
   const EmbeddingOf& embedding_of_;
-  std::vector<Blob> training_;
-  std::vector<Blob> validation_;
+  const Stripes of_training_;
+  const Stripes of_validation_;
+  const bool has_validation_table_;
+  std::vector<ShardGroup> groups_;  // Those of training come first.
+  std::vector<double> mean_;
+  std::vector<double> squares_;
+  std::vector<std::uint64_t> hashes_;
+  std::size_t training_hashes_ = 0;
+  std::vector<std::uint8_t> occurrences_;  // Of each hash.
 };
+
+TrainingJob join_with(EncodedTable encoded,
+                      const TrainingOptions& options,
+                      StageRunner& runner,
+                      const EmbeddingOf& embedding_of) {
+  register_join_stages();
+  TrainingJob job = Join(encoded, options, runner, embedding_of).run();
+  for (const Blob& sums : encoded.cell_sums) {
+    job.specification.ensemble()->cell_sums.push_back(sums.ref);
+    if (sums.bytes != nullptr) {
+      job.blobs.push_back(sums);
+    }
+  }
+  return job;
+}
 
 }  // namespace
 
 TrainingJob join_partitions(EncodedTable encoded,
                             const TrainingOptions& options,
-                            const EmbeddingOf& embedding_of) {
-  Join join(std::move(encoded.plan), options, embedding_of);
-  join.add_training_table(Stripes(encoded.training));
-  if (!encoded.validation.empty()) {
-    join.add_validation_table(Stripes(encoded.validation));
-  }
-  TrainingJob job = join.finish();
-  for (const Blob& sums : encoded.cell_sums) {
-    job.specification.ensemble()->cell_sums.push_back(job.blobs.emplace_back(sums).ref);
-  }
-  return job;
+                            StageRunner& runner) {
+  return join_with(std::move(encoded), options, runner, {});
+}
+
+TrainingJob join_partitions(EncodedTable encoded,
+                            const TrainingOptions& options,
+                            const EmbeddingOf& embedding_of,
+                            const BlobLoader& load) {
+  LocalStageRunner runner(1, options.stop, load);
+  return join_with(std::move(encoded), options, runner, embedding_of);
+}
+
+void register_join_stages() {
+  job::register_stage("join", reporting_errors<join_stage>);
+  job::register_stage("recount", reporting_errors<recount_stage>);
 }
 
 void finish_job(TrainingJob& job, const TrainingOptions& options) {

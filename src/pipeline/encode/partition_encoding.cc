@@ -59,7 +59,7 @@ class PartitionEncoder {
         rule_(rule),
         signature_{table::Encoder::from_text(rule.encoder), rule.labels, {}, rule.text_columns} {}
 
-  std::string encode(PartitionSlice slice, const std::stop_token& stop) {
+  PartitionEncoding encode(PartitionSlice slice, bool weighs_classes, const std::stop_token& stop) {
     const std::uint64_t first_row = rule_.first_rows[slice.partition];
     interpret_cells();
     rows_ = signature_.labelled_rows(table_);
@@ -91,8 +91,9 @@ class PartitionEncoder {
           stored_weight(weights_.cells[rows_[n]].number() / rule_.largest_weight));
     }
     table_ = {};
-    write_stripes(all, writer);
-    return std::move(writer.bytes);
+    std::vector<std::string> stripes = make_stripes(all, writer);
+    describe_training_rows(all, weighs_classes, writer);
+    return {std::move(writer.bytes), std::move(stripes)};
   }
 
  private:
@@ -244,11 +245,35 @@ class PartitionEncoder {
     return values;
   }
 
-  void write_stripes(const ml::Shard& all, BinaryWriter& writer) const {
+  void describe_training_rows(const ml::Shard& all,
+                              bool weighs_classes,
+                              BinaryWriter& summary) const {
+    std::array<bool, UINT8_MAX + 1> has_block{};
+    std::map<std::uint16_t, double> class_weights;
+    for (std::size_t n = 0; n < places_.size(); ++n) {
+      if (!is_validation(n)) {
+        has_block[places_[n].block] |= rule_.placement.has_blocks;
+        if (weighs_classes && !all.labels.empty()) {
+          class_weights[all.labels[n]] += all.weights.empty() ? 1 : all.weights[n];
+        }
+      }
+    }
+    std::vector<std::uint8_t> blocks;
+    for (std::size_t block = 0; block < has_block.size(); ++block) {
+      blocks.resize(blocks.size() + (has_block[block] ? 1 : 0), static_cast<std::uint8_t>(block));
+    }
+    summary.write(blocks);
+    summary.write(class_weights);
+  }
+
+  /// Adds the shards of the stripes to `summary`.
+  std::vector<std::string> make_stripes(const ml::Shard& all, BinaryWriter& summary) const {
     std::map<std::uint32_t, model::Rows> by_shard;
     for (std::uint32_t n = 0; n < places_.size(); ++n) {
       by_shard[places_[n].shard].push_back(n);
     }
+    std::vector<std::string> stripes;
+    summary.write(std::uint64_t{by_shard.size()});
     for (auto& [shard, rows] : by_shard) {
       std::ranges::stable_sort(rows, {}, [&](std::uint32_t n) { return places_[n].rank; });
       std::vector<RankRun> runs;
@@ -258,10 +283,10 @@ class PartitionEncoder {
         }
         ++runs.back().rows;
       }
-      writer.write(shard);
-      writer.write(runs);
-      writer.write(formats::encode_shard(stripe_of(all, rows)));
+      summary.write(shard);
+      stripes.push_back(encode_binary(runs) + formats::encode_shard(stripe_of(all, rows)));
     }
+    return stripes;
   }
 
   [[nodiscard]] ml::Shard stripe_of(const ml::Shard& all, const model::Rows& rows) const {
@@ -302,25 +327,31 @@ EncodedPartition::EncodedPartition(std::string_view bytes) {
   for (auto left = reader.next<std::uint64_t>(); left > 0; --left) {
     texts.push_back(next_view());
   }
-  while (!reader.rest.empty()) {
-    Stripe& stripe = stripes[reader.next<std::uint32_t>()];
-    reader.read(stripe.runs);
-    stripe.rows = formats::view_shard(next_view());
-    std::uint64_t rows = 0;
-    for (const RankRun run : stripe.runs) {
-      rows += run.rows;
-    }
-    BinaryReader::require(rows == stripe.rows.rows);
-  }
+  reader.read(shards);
+  reader.read(blocks);
+  reader.read(class_weights);
 }
 
-std::string encode_partition(table::Table rows,
-                             PartitionSlice slice,
-                             const EncodingRule& rule,
-                             const std::stop_token& stop) {
+Stripe Stripe::view(std::string_view bytes) {
+  BinaryReader reader{bytes};
+  auto runs = reader.next<std::vector<RankRun>>();
+  Stripe stripe = {formats::view_shard(reader.rest), std::move(runs)};
+  std::uint64_t rows = 0;
+  for (const RankRun run : stripe.runs) {
+    rows += run.rows;
+  }
+  BinaryReader::require(rows > 0 && rows == stripe.rows.rows);
+  return stripe;
+}
+
+PartitionEncoding encode_partition(table::Table rows,
+                                   PartitionSlice slice,
+                                   const EncodingRule& rule,
+                                   bool weighs_classes,
+                                   const std::stop_token& stop) {
   BinaryReader::require(slice.partition < rule.first_rows.size() && slice.slice < slice.slices &&
                         slice.slices <= UINT32_MAX);
-  return PartitionEncoder(std::move(rows), rule).encode(slice, stop);
+  return PartitionEncoder(std::move(rows), rule).encode(slice, weighs_classes, stop);
 }
 
 }  // namespace gradmill::pipeline

@@ -23,9 +23,13 @@ struct RankRun {
 struct Stripe {
   formats::ShardView rows;
   std::vector<RankRun> runs;
+
+  /// Views one of PartitionEncoding::stripes. Safe for untrusted bytes. Throws
+  /// Error(kInvalidInput).
+  [[nodiscard]] static Stripe view(std::string_view bytes);
 };
 
-/// Views a result of encode_partition(), which must outlive it.
+/// Views a PartitionEncoding::summary, which must outlive it.
 struct EncodedPartition {
   /// Safe for untrusted bytes. Throws Error(kInvalidInput).
   explicit EncodedPartition(std::string_view bytes);
@@ -34,7 +38,15 @@ struct EncodedPartition {
   std::map<std::string, InvalidCells> invalid;  ///< Treated as missing, by column.
   InvalidCells outliers;                        ///< Excluded; see EncodingRule::inlier_bounds.
   std::vector<std::string_view> texts;          ///< The distinct values of the embedded columns.
-  std::map<std::uint32_t, Stripe> stripes;      ///< By Place::shard. None is empty.
+  std::vector<std::uint32_t> shards;  ///< The Place::shard of each stripe, in ascending order.
+  // These describe the rows of the training shards.
+  std::vector<std::uint8_t> blocks;               ///< The distinct values of ml::Shard::blocks.
+  std::map<std::uint16_t, double> class_weights;  ///< The sum for each class, if requested.
+};
+
+struct PartitionEncoding {
+  std::string summary;
+  std::vector<std::string> stripes;  ///< None is empty.
 };
 
 /// The rows that one task encodes: one of `slices` equal ranges of a partition. There are several
@@ -49,9 +61,10 @@ struct PartitionSlice {
 ///
 /// Throws Error(kInvalidInput), naming the row, for an unusable class, weight or time, and
 /// Error(kCancelled) soon after a stop request.
-[[nodiscard]] std::string encode_partition(table::Table rows,
-                                           PartitionSlice slice,
-                                           const EncodingRule& rule,
-                                           const std::stop_token& stop);
+[[nodiscard]] PartitionEncoding encode_partition(table::Table rows,
+                                                 PartitionSlice slice,
+                                                 const EncodingRule& rule,
+                                                 bool weighs_classes,
+                                                 const std::stop_token& stop);
 
 }  // namespace gradmill::pipeline

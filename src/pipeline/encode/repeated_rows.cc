@@ -8,12 +8,9 @@
 
 #include "base/checksum.h"
 #include "model/formats/shard_blob.h"
-#include "protocol/row_mask.h"
 
 namespace gradmill::pipeline {
 namespace {
-
-enum class Compared { kFeatures, kFeaturesAndLabels };
 
 /// Hashes the rows of shards, whether they store bytes or floats. No hash is 0.
 class RowHasher {
@@ -43,21 +40,20 @@ class RowHasher {
   std::vector<float> floats_;
 };
 
-/// Returns the hashes of the first rows of the interleaved `shards`, and 0 where one has ended.
-std::vector<std::uint64_t> first_hashes(std::span<const Blob> shards,
-                                        Compared compared,
-                                        std::size_t rows_max = kMaskedRowsMax) {
-  RowHasher hash(compared);
-  std::vector<std::uint64_t> hashes;
-  for (std::size_t n = 0; n < shards.size(); ++n) {
-    const formats::ShardView shard = formats::view_shard(*shards[n].bytes);
-    for (std::size_t row = 0, index = n; row < shard.rows && index < rows_max;
-         ++row, index += shards.size()) {
-      hashes.resize(std::max(hashes.size(), index + 1));
-      hashes[index] = hash(shard, row);
-    }
+/// Returns the number of rows that occur at least `times` times, and the number of all.
+std::pair<std::size_t, std::size_t> at_least(int times, CountedRows rows) {
+  return {std::ranges::count_if(rows.counts, [&](int count) { return count >= times; }),
+          std::ssize(rows.hashes) - std::ranges::count(rows.hashes, 0)};
+}
+
+std::vector<std::uint64_t> interleaved_hashes(std::span<const Blob> shards, std::size_t rows_max) {
+  std::vector<std::vector<std::uint64_t>> hashes;
+  for (const Blob& shard : shards) {
+    hashes.push_back(first_hashes(shard,
+                                  Compared::kFeaturesAndLabels,
+                                  interleaved_rows(hashes.size(), shards.size(), rows_max)));
   }
-  return hashes;
+  return interleave(hashes);
 }
 
 /// Counts how often some rows occur, up to 255 times. A hash table with linear probing.
@@ -82,14 +78,7 @@ class Occurrences {
     }
   }
 
-  [[nodiscard]] int of(std::uint64_t hash) const { return counts_[slot(hash)]; }
-
-  /// Returns the number of `hashes` that occur at least `times` times, and the number of all.
-  [[nodiscard]] std::pair<std::size_t, std::size_t> at_least(
-      int times, std::span<const std::uint64_t> hashes) const {
-    return {std::ranges::count_if(hashes, [&](std::uint64_t hash) { return of(hash) >= times; }),
-            std::ssize(hashes) - std::ranges::count(hashes, 0)};
-  }
+  [[nodiscard]] std::uint8_t of(std::uint64_t hash) const { return counts_[slot(hash)]; }
 
  private:
   [[nodiscard]] std::size_t slot(std::uint64_t hash) const {
@@ -108,18 +97,44 @@ class Occurrences {
 
 }  // namespace
 
-RepeatedRows find_repeated_rows(std::span<const Blob> training, std::span<const Blob> held_out) {
-  const std::vector<std::uint64_t> hashes =
-      first_hashes(held_out.empty() ? training : held_out, Compared::kFeatures);
-  Occurrences occurrences(hashes, Compared::kFeatures);
-  occurrences.count(training);
-  occurrences.count(held_out);
-  const auto [repeated, rows] = occurrences.at_least(2, hashes);
+std::vector<std::uint64_t> first_hashes(const Blob& shard, Compared compared, std::size_t rows) {
+  const formats::ShardView view = formats::view_shard(*shard.bytes);
+  RowHasher hash(compared);
+  std::vector<std::uint64_t> hashes;
+  while (hashes.size() < std::min<std::size_t>(rows, view.rows)) {
+    hashes.push_back(hash(view, hashes.size()));
+  }
+  return hashes;
+}
+
+std::vector<std::uint64_t> interleave(std::span<const std::vector<std::uint64_t>> hashes) {
+  std::vector<std::uint64_t> all;
+  for (std::size_t shard = 0; shard < hashes.size(); ++shard) {
+    for (std::size_t index = shard; const std::uint64_t hash : hashes[shard]) {
+      all.resize(std::max(all.size(), index + 1));
+      all[std::exchange(index, index + hashes.size())] = hash;
+    }
+  }
+  return all;
+}
+
+std::vector<std::uint8_t> count_occurrences(std::span<const std::uint64_t> hashes,
+                                            std::span<const Blob> shards,
+                                            Compared compared) {
+  Occurrences occurrences(hashes, compared);
+  occurrences.count(shards);
+  std::vector<std::uint8_t> counts(hashes.size());
+  std::ranges::transform(hashes, counts.begin(), std::bind_front(&Occurrences::of, &occurrences));
+  return counts;
+}
+
+RepeatedRows repeated_rows_of(CountedRows scored) {
+  const auto [repeated, rows] = at_least(2, scored);
   if (10 * repeated < rows) {
     return {};
   }
   // If rows repeat by chance, and hardly any is alone, most of them occur many times.
-  if (100 * repeated >= 99 * rows && 2 * occurrences.at_least(5, hashes).first < rows) {
+  if (100 * repeated >= 99 * rows && 2 * at_least(5, scored).first < rows) {
     return {
         {.code = "duplicate_rows",
          .message = "nearly every row has a few copies, so validation scores rows that the model "
@@ -128,8 +143,8 @@ RepeatedRows find_repeated_rows(std::span<const Blob> training, std::span<const 
   }
   constexpr std::size_t kScoredRowsMin = 20;
   std::vector<bool> is_unrepeated;
-  for (const std::uint64_t hash : hashes) {
-    is_unrepeated.push_back(occurrences.of(hash) == 1);
+  for (const std::uint8_t count : scored.counts) {
+    is_unrepeated.push_back(count == 1);
   }
   return {{.code = "repeated_rows",
            .message = fmt::format("{}% of the rows have the same features as another row, so the "
@@ -143,20 +158,23 @@ RepeatedRows find_repeated_rows(std::span<const Blob> training, std::span<const 
 LeakedRows find_leaked_rows(std::span<const Blob> training,
                             std::span<const Blob> validation,
                             std::size_t rows_max) {
-  constexpr Compared kCompared = Compared::kFeaturesAndLabels;
-  const std::vector<std::uint64_t> of_training = first_hashes(training, kCompared);
-  const std::vector<std::uint64_t> of_validation = first_hashes(validation, kCompared, rows_max);
-  std::vector<std::uint64_t> both = of_training;
-  both.insert(both.end(), of_validation.begin(), of_validation.end());
-  Occurrences occurrences(both, kCompared);
-  occurrences.count(training);
-  const auto [copies, training_rows] = occurrences.at_least(2, of_training);
-  const auto [shared, rows] = occurrences.at_least(1, of_validation);
+  std::vector<std::uint64_t> hashes = interleaved_hashes(training, kMaskedRowsMax);
+  const std::size_t split = hashes.size();
+  std::ranges::copy(interleaved_hashes(validation, rows_max), std::back_inserter(hashes));
+  const std::vector<std::uint8_t> counts =
+      count_occurrences(hashes, training, Compared::kFeaturesAndLabels);
+  return leaked_rows_of({std::span(hashes).first(split), std::span(counts).first(split)},
+                        {std::span(hashes).subspan(split), std::span(counts).subspan(split)});
+}
+
+LeakedRows leaked_rows_of(CountedRows training, CountedRows validation) {
+  const auto [copies, training_rows] = at_least(2, training);
+  const auto [shared, rows] = at_least(1, validation);
   const double by_chance = static_cast<double>(copies * rows) / static_cast<double>(training_rows);
   LeakedRows found = {{}, rows};
   if (static_cast<double>(shared) > by_chance + 4 * std::sqrt(by_chance)) {
-    for (std::size_t n = 0; n < of_validation.size(); ++n) {
-      if (occurrences.of(of_validation[n]) > 0) {
+    for (std::size_t n = 0; n < validation.counts.size(); ++n) {
+      if (validation.counts[n] > 0) {
         found.leaked.push_back(n);
       }
     }

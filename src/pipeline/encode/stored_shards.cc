@@ -8,9 +8,11 @@
 #include <cstring>
 #include <vector>
 
+#include "base/binary_codec.h"
 #include "base/mapped_file.h"
 #include "base/spill_file.h"
 #include "base/spilled_bytes.h"
+#include "ml/parameter_bytes.h"
 #include "model/formats/shard_blob.h"
 
 namespace gradmill::pipeline {
@@ -32,46 +34,48 @@ SharedBytes concatenate_on_disk(std::span<const formats::ShardView> parts) {
 
 }  // namespace
 
-ml::Standardization full_standardization(std::span<const Blob> shards) {
-  ml::Shard current;
-  return ml::standardization_of(shards.size(), [&](std::size_t n) -> const ml::Shard& {
-    return current = formats::decode_shard(*shards[n].bytes);
-  });
-}
-
-ml::Standardization target_standardization(std::span<const Blob> shards) {
-  ml::Shard current;
-  const auto targets_only = [&](std::size_t n) -> const ml::Shard& {
-    const formats::ShardView view = formats::view_shard(*shards[n].bytes);
-    current.rows = view.rows;
-    current.target_count = view.target_count;
-    current.targets.resize(view.targets.size() / sizeof(double));
-    std::memcpy(current.targets.data(), view.targets.data(), view.targets.size());
-    return current;
-  };
-  ml::Standardization all = ml::standardization_of(shards.size(), targets_only);
-  const std::size_t features = formats::view_shard(*shards.front().bytes).features;
-  all.mean.insert(all.mean.begin(), features, 0);
-  all.deviation.insert(all.deviation.begin(), features, 1);
-  return all;
-}
-
-void use_robust_target_scale(ml::Standardization& all, std::span<const Blob> shards) {
-  constexpr std::size_t kSampleRows = 100'000;
-  constexpr double kNormalDistance = 1.645;  // 90% of a standard normal are this close to 0.
-  constexpr double kShrinkageMax = 1e15;     // Keeps standardized outliers within a float's range.
-  std::vector<std::vector<double>> samples;
-  for (const Blob& shard : shards) {
+void add_column_sums(const Blob& shard,
+                     Moments moments,
+                     std::span<const double> mean,
+                     std::vector<double>& sums) {
+  if (moments == Moments::kNone) {
+    return;
+  }
+  ml::Shard rows;
+  if (moments == Moments::kOfAll) {
+    rows = formats::decode_shard(*shard.bytes);
+  } else {
     const formats::ShardView view = formats::view_shard(*shard.bytes);
-    samples.resize(view.target_count);
-    const std::size_t stride = 1 + view.rows * shards.size() / kSampleRows;
-    for (std::size_t row = 0; row < view.rows; row += stride) {
-      for (std::size_t k = 0; k < samples.size(); ++k) {
-        const std::size_t offset = (row * samples.size() + k) * sizeof(double);
-        std::memcpy(&samples[k].emplace_back(), &view.targets[offset], sizeof(double));
-      }
+    rows.rows = view.rows;
+    rows.target_count = view.target_count;
+    rows.targets = ml::parameters_from<double>(view.targets);
+  }
+  const std::size_t columns = std::size_t{rows.features} + rows.target_count;
+  BinaryReader::require((sums.empty() || sums.size() == columns) &&
+                        (mean.empty() || mean.size() == columns));
+  ml::add_column_sums(rows, mean, sums);
+}
+
+void sample_targets(const Blob& shard,
+                    std::size_t shards,
+                    std::vector<std::vector<double>>& samples) {
+  constexpr std::size_t kSampleRows = 100'000;
+  const formats::ShardView view = formats::view_shard(*shard.bytes);
+  samples.resize(view.target_count);
+  const std::size_t stride = 1 + view.rows * shards / kSampleRows;
+  for (std::size_t row = 0; row < view.rows; row += stride) {
+    for (std::size_t k = 0; k < samples.size(); ++k) {
+      const std::size_t offset = (row * samples.size() + k) * sizeof(double);
+      std::memcpy(&samples[k].emplace_back(), &view.targets[offset], sizeof(double));
     }
   }
+}
+
+void use_robust_target_scale(ml::Standardization& all, std::vector<std::vector<double>> samples) {
+  constexpr double kNormalDistance = 1.645;  // 90% of a standard normal are this close to 0.
+  constexpr double kShrinkageMax = 1e15;     // Keeps standardized outliers within a float's range.
+  BinaryReader::require(samples.size() <= all.mean.size() &&
+                        std::ranges::none_of(samples, &std::vector<double>::empty));
   for (std::size_t column = all.mean.size() - samples.size();
        std::vector<double> & values : samples) {
     std::ranges::sort(values);

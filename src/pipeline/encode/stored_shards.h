@@ -13,14 +13,22 @@ namespace gradmill::pipeline {
 /// Returns the result of formats::concatenate_shards(). A large one is on disk if possible.
 [[nodiscard]] Blob store_joined_shard(std::span<const formats::ShardView> parts);
 
-/// Computes the standardization of features and regression targets, decoding one shard at a time.
-[[nodiscard]] ml::Standardization full_standardization(std::span<const Blob> shards);
+/// The columns whose moments a job needs.
+enum class Moments : std::uint8_t { kNone, kOfTargets, kOfAll };
 
-/// Like full_standardization(), but leaves the features unchanged. Requires regression targets.
-[[nodiscard]] ml::Standardization target_standardization(std::span<const Blob> shards);
+/// Calls ml::add_column_sums() for these columns of a shard.
+void add_column_sums(const Blob& shard,
+                     Moments moments,
+                     std::span<const double> mean,
+                     std::vector<double>& sums);
 
-/// Replaces the targets' means in `all` by medians, and their deviations by a scale that up to a
-/// tenth of outliers cannot inflate. Both are estimated from a bounded sample.
-void use_robust_target_scale(ml::Standardization& all, std::span<const Blob> shards);
+/// Appends to `samples`, [target][row], its share of a bounded sample of a job's `shards` shards.
+void sample_targets(const Blob& shard,
+                    std::size_t shards,
+                    std::vector<std::vector<double>>& samples);
+
+/// Replaces the targets' means in `all` by the medians of `samples`, and their deviations by a
+/// scale that up to a tenth of outliers cannot inflate.
+void use_robust_target_scale(ml::Standardization& all, std::vector<std::vector<double>> samples);
 
 }  // namespace gradmill::pipeline

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/binary_codec.h"
+#include "base/buckets.h"
 #include "base/plain_text.h"
 #include "base/stop.h"
 #include "model/formats/item_shard.h"
@@ -86,10 +87,21 @@ std::optional<OutputFormat> format_of_file(const std::string& name) {
   return name.ends_with(".npy") ? std::optional(OutputFormat::kNpy) : std::nullopt;
 }
 
+std::optional<OutputFormat> format_of_output(const std::string& name) {
+  return is_s3_url(name) ? format_of_file(without_final_slash(name)).value_or(OutputFormat::kCsv)
+                         : format_of_file(name);
+}
+
 std::string stored_output_name(const std::string& path) {
+  if (is_s3_url(path)) {
+    static_cast<void>(S3Url::parse(path));
+    return without_final_slash(path) + '/';
+  }
   if (!path.starts_with(kStoreScheme)) {
-    throw invalid_option("output",
-                         quoted_value(path, 200) + " is not a stored file; write it as store:NAME");
+    throw invalid_option(
+        "output",
+        quoted_value(path, 200) +
+            " is not a stored file; write it as store:NAME or s3://BUCKET/PREFIX/");
   }
   const FileRef file = parse_file_ref(path);
   if (file.version != 0) {
@@ -100,8 +112,12 @@ std::string stored_output_name(const std::string& path) {
 }
 
 void check_stored_output(const StoredOutput& output, const ServedModel& model) {
-  check_file_name(output.name);
-  const std::optional<OutputFormat> format = format_of_file(output.name);
+  if (is_s3_url(output.name)) {
+    static_cast<void>(S3Url::parse(output.name));
+  } else {
+    check_file_name(output.name);
+  }
+  const std::optional<OutputFormat> format = format_of_output(output.name);
   if (!format || (format == OutputFormat::kNpy && !takes_items(model))) {
     throw invalid_option("output",
                          "a job cannot write " + quoted_value(output.name, 200) +
@@ -136,7 +152,7 @@ PredictionFile write_stored_output(const JobSpecification& specification,
     }
   });
 
-  OutputOptions options = {.format = format_of_file(output.name).value(),
+  OutputOptions options = {.format = format_of_output(output.name).value(),
                            .has_names = takes_items(model),
                            .top = output.top,
                            .rows = state.summary.rows,

@@ -37,7 +37,12 @@ using ChunkSink = std::function<BlobRef(std::string chunk)>;
 /// Returns the format that the extension of a file selects: CSV, Parquet or .npy.
 [[nodiscard]] std::optional<OutputFormat> format_of_file(const std::string& name);
 
-/// Returns the name in `store:NAME`. Throws Error(kInvalidInput) for any other path.
+/// Returns the format of a job's output. That of a prefix in a bucket is CSV, unless the prefix has
+/// another extension.
+[[nodiscard]] std::optional<OutputFormat> format_of_output(const std::string& name);
+
+/// Returns the name in `store:NAME`, or an `s3://` URL with a final slash. Throws
+/// Error(kInvalidInput) for any other path.
 [[nodiscard]] std::string stored_output_name(const std::string& path);
 
 /// Throws Error(kInvalidInput) if a job with `model` cannot write `output`. The interval is not

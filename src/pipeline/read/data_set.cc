@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/buckets.h"
 #include "base/error.h"
 #include "protocol/file_name.h"
 #include "table/read/formats/file_format.h"
@@ -64,12 +65,14 @@ Diagnostic ignored_files_note(const std::vector<std::string>& ignored) {
                      std::to_string(ignored.size()) + ", e.g. " + ignored.front()};
 }
 
-DataSet read_data_set(DataFiles files, const table::ReadOptions& options) {
+DataSet read_data_set(DataFiles files,
+                      const table::ReadOptions& options,
+                      const table::FileSystem& file_system) {
   DataSet data;
-  data.training = table::read_table(files.training, options);
+  data.training = table::read_table(files.training, options, file_system);
   if (!files.validation.empty()) {
-    data.validation =
-        table::read_table(files.validation, table::options_like(data.training, options));
+    data.validation = table::read_table(
+        files.validation, table::options_like(data.training, options), file_system);
   }
   data.files = std::move(files);
   return data;
@@ -84,6 +87,10 @@ std::string default_model_name(const std::string& path) {
   if (std::error_code failure; path.starts_with(kStoreScheme)) {
     data = parse_file_ref(path.substr(0, path.find_last_not_of('/') + 1)).name;
     is_directory = path.ends_with('/') || !data.has_extension();
+  } else if (is_s3_url(path)) {
+    data = without_final_slash(path).substr(
+        std::min(kS3Scheme.size(), without_final_slash(path).size()));
+    is_directory = !table::has_table_extension(data);
   } else if (std::filesystem::is_directory(path, failure)) {
     data = std::filesystem::canonical(path, failure);
     is_directory = true;

@@ -56,7 +56,9 @@ struct DataSet {
 };
 
 /// Parses the data files. Throws Error(kInvalidInput), naming the file, if one cannot be parsed.
-[[nodiscard]] DataSet read_data_set(DataFiles files, const table::ReadOptions& options = {});
+[[nodiscard]] DataSet read_data_set(DataFiles files,
+                                    const table::ReadOptions& options = {},
+                                    const table::FileSystem& file_system = table::local_files());
 
 /// Derives a model name from a local or `store:` path by dropping its directory and a file's
 /// extensions. A directory called train or training is named after its parent. Returns "model" for

@@ -19,6 +19,8 @@ auto as_tuple(MaybeConst<Manifest> auto& data) {
                   data.files.validation,
                   data.files.ignored,
                   data.contents,
+                  data.objects,
+                  data.sources,
                   data.parsed_training,
                   data.parsed_validation,
                   data.has_appended_weights,
@@ -64,6 +66,15 @@ Manifest Manifest::decode(std::string_view bytes) {
   BinaryReader::require(manifest.images.empty() != manifest.files.training.empty() &&
                         manifest.partition_bytes > 0 &&
                         manifest.training_images <= manifest.images.size());
+  std::uint64_t total = 0;
+  for (const ObjectVersion& object : manifest.objects) {
+    constexpr std::uint64_t kObjectBytesMax = std::uint64_t{4} << 40U;  // Bounds the chunks.
+    BinaryReader::require(std::ranges::any_of(manifest.sources, [&](const std::string& source) {
+      return is_within(object.url, source);
+    }));
+    require_input(object.bytes <= kObjectBytesMax && (total += object.bytes) <= kObjectBytesMax,
+                  "the table has more than 4 TiB; name a longer prefix");
+  }
   return manifest;
 }
 

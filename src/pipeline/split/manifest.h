@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "base/buckets.h"
 #include "pipeline/read/blob_files.h"
 #include "pipeline/read/data_set.h"
 #include "pipeline/read/item_set.h"
@@ -32,6 +33,9 @@ struct DataLimits {
 struct Manifest {
   DataFiles files{};
   FileContents contents{};
+  /// Files that are read in place. add_objects() gives them their `contents`.
+  std::vector<ObjectVersion> objects{};
+  std::vector<std::string> sources{};  ///< The URLs that the user gave for `objects`.
   // Tables that the submitter has parsed. They replace the files' contents.
   std::optional<PartitionedTable> parsed_training{};
   std::optional<PartitionedTable> parsed_validation{};

@@ -61,11 +61,11 @@ table::FileTable read_parquet_range(const FileRange& range,
                                     std::uint64_t bytes_max,
                                     const BlobLoader& load,
                                     table::RowOrigins& origins,
-                                    const std::stop_token& stop) {
+                                    table::ParquetRangeReader& reader) {
   table::ByteInput input(std::make_unique<SparseCopy>(range, load), range.path, bytes_max);
   table::FileTable file;
   file.name = input.name();
-  file.table = table::read_parquet_rows(input, options, range.first_row, range.rows, stop);
+  file.table = reader.read(input, options, range.first_row, range.rows);
   require_input(file.table.rows() == range.rows,
                 file.name + ": has fewer rows than its footer declares; copy or export it again");
   for (std::uint64_t row = 0; row < range.rows; ++row) {
@@ -82,11 +82,14 @@ table::FileTable read_text_range(const FileRange& range,
   BinaryReader::require(text.columns > 0 && text.columns <= text.layout.width &&
                         (text.names.empty() || text.names.size() == text.layout.width));
   const Blob prefix = make_blob('\n' + text.header_row);
+  const Blob ending = make_blob(text.ending);
   FileContents contents = {{range.path, {{prefix.ref, 0, prefix.ref.bytes}}}};
   std::ranges::copy(range.contents.at(0), std::back_inserter(contents[range.path]));
-  table::ByteInput input = BlobFiles(contents, [&](const BlobRef& ref) {
-                             return ref == prefix.ref ? prefix : load(ref);
-                           }).open(range.path);
+  contents[range.path].push_back({ending.ref, 0, ending.ref.bytes});
+  const auto load_any = [&](const BlobRef& ref) {
+    return ref == prefix.ref ? prefix : ref == ending.ref ? ending : load(ref);
+  };
+  table::ByteInput input = BlobFiles(contents, load_any).open(range.path);
   table::TextLayout layout = text.layout;
   layout.first_line -= table::count_line_endings(text.header_row);
   options.format.encoding.clear();
@@ -172,21 +175,29 @@ std::uint64_t Partition::rows() const {
 }
 
 std::vector<Blob> Partition::chunks() const {
-  std::set<BlobRef> seen;
-  std::vector<Blob> all;
   if (parsed) {
-    all.push_back({*parsed, nullptr});
+    return {{*parsed, nullptr}};
   }
+  std::vector<const FileContent*> contents;
   for (const FileRange& range : ranges) {
     for (const auto& [offset, content] : range.contents) {
-      for (const FileExtent& extent : content) {
-        if (seen.insert(extent.chunk).second) {
-          all.push_back({extent.chunk, nullptr});
-        }
+      contents.push_back(&content);
+    }
+  }
+  return chunks_of(contents);
+}
+
+std::vector<Blob> chunks_of(const std::vector<const FileContent*>& contents) {
+  std::set<BlobRef> seen;
+  std::vector<Blob> chunks;
+  for (const FileContent* const content : contents) {
+    for (const FileExtent& extent : *content) {
+      if (seen.insert(extent.chunk).second) {
+        chunks.push_back({extent.chunk, nullptr});
       }
     }
   }
-  return all;
+  return chunks;
 }
 
 void merge_decimals(FileDecimals& all, const FileDecimals& next) {
@@ -234,13 +245,15 @@ PartitionRows read_partition(const Partition& partition,
   PartitionRows result = {{}, origins, {}};
   std::vector<table::FileTable> files;
   std::vector<std::string> paths;
+  table::ParquetRangeReader parquet(stop);
   for (const FileRange& range : partition.ranges) {
     origins->paths[range.file] = paths.emplace_back(range.path);
     origins->unit =
         range.text ? table::RowOrigins::Unit::kLineOfFile : table::RowOrigins::Unit::kRowOfFile;
     table::FileTable& file = files.emplace_back(
-        range.text ? read_text_range(range, options, load, *origins)
-                   : read_parquet_range(range, options, partition.bytes_max, load, *origins, stop));
+        range.text
+            ? read_text_range(range, options, load, *origins)
+            : read_parquet_range(range, options, partition.bytes_max, load, *origins, parquet));
     for (table::Column& column : file.table.columns) {
       table::apply_na_values(column, options.format);
     }

@@ -42,6 +42,8 @@ struct TextRange {
   std::string header_row;          ///< As written, to recognise its repetitions. May be empty.
   std::vector<std::string> names;  ///< Empty if the table has no header.
   std::uint64_t columns = 0;       ///< Without the empty columns that trailing delimiters create.
+  /// The bytes that follow FileRange::contents. They end its last record, and save sending a chunk.
+  std::string ending{};
 };
 
 /// Consecutive rows of one file.
@@ -78,7 +80,7 @@ struct PartitionedTable {
 };
 
 auto as_tuple(MaybeConst<TextRange> auto& text) {
-  return std::tie(text.layout, text.header_row, text.names, text.columns);
+  return std::tie(text.layout, text.header_row, text.names, text.columns, text.ending);
 }
 auto as_tuple(MaybeConst<FileRange> auto& range) {
   return std::tie(range.file, range.path, range.text, range.contents, range.first_row, range.rows);
@@ -90,6 +92,9 @@ auto as_tuple(MaybeConst<Partition> auto& partition) {
 auto as_tuple(MaybeConst<PartitionedTable> auto& table) {
   return std::tie(table.partitions, table.rows, table.columns, table.bytes, table.notes);
 }
+
+/// Returns the chunks of `contents` as blobs without bytes or duplicates, in order.
+[[nodiscard]] std::vector<Blob> chunks_of(const std::vector<const FileContent*>& contents);
 
 /// The decimal separators that were detected, by path and column. The column "" is the whole file.
 using FileDecimals = std::map<std::string, std::map<std::string, char>>;

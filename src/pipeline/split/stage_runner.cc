@@ -5,9 +5,11 @@
 #include <fstream>
 
 #include "base/binary_codec.h"
+#include "base/concurrently.h"
 #include "base/plain_text.h"
 #include "base/spilled_bytes.h"
 #include "base/stop.h"
+#include "job/task_output.h"
 #include "ml/threads/parallel.h"
 #include "protocol/file_name.h"
 
@@ -16,28 +18,11 @@ namespace {
 
 constexpr char kStageSucceeded = '+';
 constexpr char kStageFailed = '-';
-constexpr std::uint64_t kStageOutputBytesMax = std::uint64_t{4} << 30U;
 
 std::optional<Diagnostic> stage_error(const Blob& output) {
   return output.bytes->ends_with(kStageSucceeded)
              ? std::nullopt
              : std::optional(decode_diagnostic(stage_result(output)));
-}
-
-std::string run_stage_here(TaskInput input, StageRunner& runner, const std::stop_token& stop) {
-  constexpr std::uint64_t kHeldBytesMax = std::uint64_t{16} << 20U;  // A row group can be huge.
-  std::uint64_t bytes = 0;
-  for (Blob& attachment : input.attachments) {
-    attachment = runner.load(attachment.ref);
-    if (attachment.bytes.use_count() > 1) {
-      continue;  // The runner holds it anyway.
-    }
-    bytes += attachment.ref.bytes;
-    if (bytes > kHeldBytesMax) {
-      attachment.bytes = share_or_spill(std::string(*attachment.bytes));
-    }
-  }
-  return job::run_stage(input, 1, stop);
 }
 
 /// Unwinds a workflow that must wait for tasks.
@@ -56,6 +41,89 @@ std::string run_with_status(job::Stage stage, const job::StageInput& input) try 
 
 std::string_view stage_result(const Blob& output) {
   return output.bytes->substr(0, output.bytes->size() - 1);
+}
+
+const Blob& StageOutput::only_part() const {
+  BinaryReader::require(parts.size() == 1);
+  return parts.front();
+}
+
+void emit_part(const job::StageInput& input, std::string bytes) {
+  const BlobRef ref = {{}, bytes.size()};
+  input.emit({{ref, share_or_spill(std::move(bytes))}});
+}
+
+Blob StageRunner::load(const BlobRef& ref) {
+  const auto range = ranges_.find(ref);
+  return range == ranges_.end() ? load_stored(ref)
+                                : load_blob({ref, nullptr, range->second}, {}, buckets_);
+}
+
+Buckets& StageRunner::buckets() const {
+  require_input(buckets_ != nullptr, "s3:// URLs are not supported here");
+  return *buckets_;
+}
+
+FileExtent StageRunner::add_range(const ObjectVersion& object,
+                                  std::uint64_t offset,
+                                  std::uint64_t bytes) {
+  const Blob range = object_range(object, offset, bytes);
+  ranges_.emplace(range.ref, range.origin);
+  return {range.ref, 0, bytes};
+}
+
+FileContent StageRunner::add_object(const ObjectVersion& object) {
+  static_cast<void>(buckets());
+  FileContent content;
+  for (std::uint64_t offset = 0; offset < object.bytes; offset += kFileChunkBytesMax) {
+    content.push_back(
+        add_range(object, offset, std::min(kFileChunkBytesMax, object.bytes - offset)));
+  }
+  return content;
+}
+
+FileContent StageRunner::narrow(FileContent content) {
+  for (FileExtent& extent : content) {
+    if (const auto range = ranges_.find(extent.chunk); range != ranges_.end()) {
+      extent = add_range(
+          range->second->object.value(), range->second->offset + extent.offset, extent.bytes);
+    }
+  }
+  return content;
+}
+
+std::vector<StageOutput> StageRunner::run(std::vector<StageCall> calls) {
+  for (StageCall& call : calls) {
+    for (Blob& attachment : call.input.attachments) {
+      if (const auto range = ranges_.find(attachment.ref); range != ranges_.end()) {
+        attachment.origin = range->second;
+      }
+    }
+  }
+  return execute(std::move(calls));
+}
+
+TaskResult StageRunner::run_here(StageCall call, const std::stop_token& stop) {
+  constexpr std::uint64_t kHeldBytesMax = std::uint64_t{16} << 20U;  // A row group can be huge.
+  constexpr std::size_t kConcurrentRequests = 8;
+  std::vector<Blob>& attachments = call.input.attachments;
+  const bool is_remote = !attachments.empty() && ranges_.contains(attachments.front().ref);
+  std::atomic<std::uint64_t> bytes = 0;
+  call_concurrently(attachments.size(), is_remote ? kConcurrentRequests : 1, [&](std::size_t n) {
+    throw_if_stopped(stop);
+    if (Blob& attachment = attachments[n]; attachment.bytes == nullptr) {
+      attachment = load_part(attachment);
+      // If it has other owners, spilling would free nothing.
+      if (attachment.bytes.use_count() == 1 && (bytes += attachment.ref.bytes) > kHeldBytesMax) {
+        attachment.bytes = share_or_spill(std::string(*attachment.bytes));
+      }
+    }
+  });
+  TaskResult result = job::run_stage(call.input, 1, stop);
+  if (!call.destination.empty() && result.payloads.size() == 1) {
+    buckets().write(call.destination, *std::exchange(result.payloads, {}).front().blob.bytes);
+  }
+  return result;
 }
 
 BlobRef LocalStageRunner::add(std::uint64_t bytes, std::function<SharedBytes()> read) {
@@ -85,7 +153,7 @@ FileContent LocalStageRunner::add_file(const std::string& path) {
   return content;
 }
 
-Blob LocalStageRunner::load(const BlobRef& ref) {
+Blob LocalStageRunner::load_stored(const BlobRef& ref) {
   throw_if_stopped(stop_);
   const auto found = blobs_.find(ref);
   return found != blobs_.end() ? Blob{ref, found->second()} : others_(ref);
@@ -96,32 +164,45 @@ BlobRef LocalStageRunner::keep(std::string bytes) {
   return add(kept->size(), [kept] { return kept; });
 }
 
-std::vector<BlobRef> LocalStageRunner::run(std::vector<StageCall> calls) {
-  std::vector<Blob> outputs(calls.size());
+std::vector<StageOutput> LocalStageRunner::execute(std::vector<StageCall> calls) {
+  std::vector<TaskResult> results(calls.size());
   std::atomic<std::size_t> failed = calls.size();  // Later calls need not run.
   ml::coarse_parallel_for(calls.size(), threads_, [&](std::size_t n, int /*worker*/) {
     if (n < failed) {
-      outputs[n].bytes = share_or_spill(run_stage_here(calls[n].input, *this, stop_));
-      if (stage_error(outputs[n])) {
+      results[n] = run_here(std::move(calls[n]), stop_);
+      results[n].output.bytes = share_or_spill(std::string(*results[n].output.bytes));
+      if (stage_error(results[n].output)) {
         failed = n;
       }
     }
   });
-  std::vector<BlobRef> results;
-  for (const Blob& output : outputs) {
-    if (const std::optional<Diagnostic> error = stage_error(output)) {
+  const auto add_bytes = [this](const SharedBytes& bytes) {
+    return add(bytes->size(), [bytes] { return bytes; });
+  };
+  std::vector<StageOutput> outputs;
+  for (TaskResult& result : results) {
+    if (const std::optional<Diagnostic> error = stage_error(result.output)) {
       throw invalid_input(*error);
     }
-    results.push_back(add(output.bytes->size(), [output] { return output.bytes; }));
+    StageOutput& output = outputs.emplace_back(StageOutput{add_bytes(result.output.bytes)});
+    for (Payload& payload : result.payloads) {
+      if (Blob& blob = payload.blob; blob.ref.digest != Digest{}) {
+        blobs_[blob.ref] = [bytes = blob.bytes] { return bytes; };
+      } else if (payload.slices.empty()) {
+        blob.ref = add_bytes(blob.bytes);
+      }
+      std::ranges::move(payload.parts(), std::back_inserter(output.parts));
+    }
   }
-  return results;
+  return outputs;
 }
 
 job::WorkflowStep JobStageRunner::replay(const job::DurableState& state,
                                          const BlobLoader& load,
+                                         Buckets* buckets,
                                          const std::stop_token& stop,
                                          const std::function<void(JobStageRunner&)>& workflow) {
-  JobStageRunner runner(state, load, stop);
+  JobStageRunner runner(state, load, buckets, stop);
   try {
     workflow(runner);
   } catch (const Suspension&) {  // The step has the tasks.
@@ -129,7 +210,7 @@ job::WorkflowStep JobStageRunner::replay(const job::DurableState& state,
   return std::move(runner.step_);
 }
 
-Blob JobStageRunner::load(const BlobRef& ref) {
+Blob JobStageRunner::load_stored(const BlobRef& ref) {
   throw_if_stopped(stop_);
   return added_.contains(ref) ? Blob{ref, added_.at(ref)} : load_(ref);
 }
@@ -137,12 +218,15 @@ Blob JobStageRunner::load(const BlobRef& ref) {
 std::string JobStageRunner::once(const std::function<std::string()>& compute) {
   const TaskKey key = last_ = {last_.step + 1, 0};
   const auto found = outputs_.find(job::output_key(key));
-  return std::string(*load(found != outputs_.end() ? found->second : add(key, compute())).bytes);
+  return std::string(*load(found != outputs_.end()
+                               ? found->second
+                               : add(job::output_key(key), job::unhashed_blob(compute())))
+                          .bytes);
 }
 
 BlobRef JobStageRunner::keep(std::string bytes) {
   ++last_.index;
-  return add(last_, std::move(bytes));
+  return add(job::output_key(last_), job::unhashed_blob(std::move(bytes)));
 }
 
 std::vector<BlobRef> JobStageRunner::await(
@@ -161,34 +245,57 @@ std::vector<BlobRef> JobStageRunner::await(
   return results;
 }
 
-std::vector<BlobRef> JobStageRunner::run(std::vector<StageCall> calls) {
-  std::vector<BlobRef> results = await(calls.size(), [&](std::uint32_t n) {
+std::vector<StageOutput> JobStageRunner::execute(std::vector<StageCall> calls) {
+  const std::vector<BlobRef> results = await(calls.size(), [&](std::uint32_t n) {
     return job::Task{.key = {},
                      .input = calls[n].input,
                      .rows = std::max<std::uint64_t>(1, calls[n].rows),
-                     .output_bytes_max = kStageOutputBytesMax,
-                     .items = calls[n].items};
+                     .output_bytes_max = job::kStageOutputBytesMax,
+                     .items = calls[n].items,
+                     .destination = calls[n].destination};
   });
   const bool were_checked =
       outputs_.lower_bound(job::output_key({last_.step + 1, 0})) != outputs_.end();
-  for (std::uint32_t n = 0; n < calls.size() && !were_checked; ++n) {
-    std::optional<Diagnostic> error = stage_error(load(results[n]));
+  std::vector<StageOutput> outputs;
+  for (TaskKey key = {last_.step, 0}; key.index < calls.size(); ++key.index) {
+    BlobRef result = results[key.index];
+    std::optional<Diagnostic> error = were_checked ? std::nullopt : stage_error(load(result));
     if (error && error->code == "missing_extra") {
-      results[n] = add({last_.step, n}, run_stage_here(calls[n].input, *this, stop_));
-      error = stage_error(load(results[n]));
+      for (auto& [part, output] : job::outputs_of(key, run_here(calls[key.index], stop_))) {
+        add(part, std::move(output));
+      }
+      result = step_.commit.outputs.at(job::output_key(key)).ref;
+      error = stage_error(load(result));
     }
     if (error) {
       throw invalid_input(*error);
     }
+    outputs.push_back({result, parts_of(key)});
   }
-  return results;
+  return outputs;
 }
 
-BlobRef JobStageRunner::add(TaskKey key, std::string bytes) {
-  const BlobRef ref = {sha256(bytes), bytes.size()};
-  added_[ref] = share_or_spill(std::move(bytes));
-  step_.commit.outputs[job::output_key(key)] = {ref, added_[ref]};
-  return ref;
+std::vector<Blob> JobStageRunner::parts_of(TaskKey task) {
+  const std::uint64_t key = job::output_key(task, job::kPayloadListPart);
+  const bool is_new = step_.commit.outputs.contains(key);
+  if (!is_new && !outputs_.contains(key)) {
+    return {};
+  }
+  const Blob list = is_new ? step_.commit.outputs.at(key) : load(outputs_.at(key));
+  std::vector<Blob> parts;
+  for (const Payload& payload : decode_binary<std::vector<Payload>>(*list.bytes)) {
+    std::ranges::move(payload.parts(), std::back_inserter(parts));
+  }
+  return parts;
+}
+
+BlobRef JobStageRunner::add(std::uint64_t key, Blob output) {
+  if (output.ref.digest == Digest{}) {
+    output = {{sha256(*output.bytes), output.ref.bytes},
+              share_or_spill(std::string(*output.bytes))};
+  }
+  added_[output.ref] = output.bytes;
+  return (step_.commit.outputs[key] = std::move(output)).ref;
 }
 
 }  // namespace gradmill::pipeline

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "base/buckets.h"
 #include "job/stage.h"
 #include "job/workflow/preparer.h"
 #include "pipeline/read/blob_files.h"
@@ -14,9 +15,23 @@ namespace gradmill::pipeline {
 /// A call of a stage that was registered with reporting_errors().
 struct StageCall {
   TaskInput input;
-  std::uint64_t rows = 1;  ///< See job::Task.
-  job::ItemRetry items{};  ///< See job::Task. The outputs end with their status byte.
+  std::uint64_t rows = 1;     ///< See job::Task.
+  job::ItemRetry items{};     ///< See job::Task. The outputs end with their status byte.
+  std::string destination{};  ///< See job::Task.
 };
+
+struct StageOutput {
+  BlobRef result;  ///< See stage_result().
+  /// The parts of its payloads. They may have no bytes, and are meant as inputs of further calls.
+  /// StageRunner::load() also knows those that are not slices by their `ref`.
+  std::vector<Blob> parts{};
+
+  /// Returns the only part. Throws Error(kInvalidInput) if there is another number.
+  [[nodiscard]] const Blob& only_part() const;
+};
+
+/// Adds a payload without slices to the result of a stage.
+void emit_part(const job::StageInput& input, std::string bytes);
 
 /// Runs a stage and appends a status to its output, so that bad data is a result, not a fault.
 [[nodiscard]] std::string run_with_status(job::Stage stage, const job::StageInput& input);
@@ -25,24 +40,50 @@ template <job::Stage kStage>
   return run_with_status(kStage, input);
 }
 
-/// Returns an output of StageRunner::run() without its status.
+/// Returns a StageOutput::result without its status.
 [[nodiscard]] std::string_view stage_result(const Blob& output);
 
 /// Performs the steps of a workflow. A job replays the workflow from its start after each step, so
 /// the sequence of calls must depend only on their results. Not thread-safe, except for load().
 class StageRunner {
  public:
+  /// `buckets` is null if the workflow uses none, and otherwise must outlive the runner.
+  explicit StageRunner(Buckets* buckets) : buckets_(buckets) {}
   virtual ~StageRunner() = default;
 
-  [[nodiscard]] virtual Blob load(const BlobRef& ref) = 0;
+  [[nodiscard]] Blob load(const BlobRef& ref);
   [[nodiscard]] BlobLoader loader() { return std::bind_front(&StageRunner::load, this); }
+  /// Returns a part of a StageOutput with its bytes.
+  [[nodiscard]] Blob load_part(const Blob& part) { return load_blob(part, loader(), buckets_); }
+  /// Throws Error(kInvalidInput) if there are none.
+  [[nodiscard]] Buckets& buckets() const;
+
+  /// Returns the content of an object, as chunks that are read on demand.
+  [[nodiscard]] FileContent add_object(const ObjectVersion& object);
+  /// Returns the same bytes in chunks that have nothing else, where they are those of an object.
+  [[nodiscard]] FileContent narrow(FileContent content);
 
   /// Returns the result of `compute`, which a replay does not call again.
   [[nodiscard]] virtual std::string once(const std::function<std::string()>& compute) = 0;
   /// Within once(), makes bytes available to later steps.
   [[nodiscard]] virtual BlobRef keep(std::string bytes) = 0;
+
   /// Runs `calls` in parallel, and returns their outputs. Throws the error of the first that fails.
-  [[nodiscard]] virtual std::vector<BlobRef> run(std::vector<StageCall> calls) = 0;
+  [[nodiscard]] std::vector<StageOutput> run(std::vector<StageCall> calls);
+
+ protected:
+  /// Runs a call in this process.
+  [[nodiscard]] TaskResult run_here(StageCall call, const std::stop_token& stop);
+
+ private:
+  [[nodiscard]] virtual Blob load_stored(const BlobRef& ref) = 0;
+  [[nodiscard]] virtual std::vector<StageOutput> execute(std::vector<StageCall> calls) = 0;
+  [[nodiscard]] FileExtent add_range(const ObjectVersion& object,
+                                     std::uint64_t offset,
+                                     std::uint64_t bytes);
+
+  Buckets* buckets_;
+  std::map<BlobRef, std::shared_ptr<const BlobOrigin>> ranges_;
 };
 
 /// Runs a workflow on threads. Its blobs never leave the process, so they have serial numbers
@@ -50,20 +91,26 @@ class StageRunner {
 class LocalStageRunner final : public StageRunner {
  public:
   /// `others` provides the blobs that this runner has not created.
-  LocalStageRunner(int threads, std::stop_token stop, BlobLoader others = loader_of({}))
-      : threads_(threads), stop_(std::move(stop)), others_(std::move(others)) {}
+  LocalStageRunner(int threads,
+                   std::stop_token stop,
+                   BlobLoader others = loader_of({}),
+                   Buckets* buckets = nullptr)
+      : StageRunner(buckets),
+        threads_(threads),
+        stop_(std::move(stop)),
+        others_(std::move(others)) {}
 
   /// Returns the content of a regular file, as chunks that load() reads on demand.
   [[nodiscard]] FileContent add_file(const std::string& path);
 
-  [[nodiscard]] Blob load(const BlobRef& ref) override;
   [[nodiscard]] std::string once(const std::function<std::string()>& compute) override {
     return compute();
   }
   [[nodiscard]] BlobRef keep(std::string bytes) override;
-  [[nodiscard]] std::vector<BlobRef> run(std::vector<StageCall> calls) override;
 
  private:
+  [[nodiscard]] Blob load_stored(const BlobRef& ref) override;
+  [[nodiscard]] std::vector<StageOutput> execute(std::vector<StageCall> calls) override;
   BlobRef add(std::uint64_t bytes, std::function<SharedBytes()> read);
 
   int threads_;
@@ -80,32 +127,41 @@ class JobStageRunner final : public StageRunner {
   [[nodiscard]] static job::WorkflowStep replay(
       const job::DurableState& state,
       const BlobLoader& load,
+      Buckets* buckets,
       const std::stop_token& stop,
       const std::function<void(JobStageRunner&)>& workflow);
 
   /// Returns the job's next step, which the workflow may complete.
   [[nodiscard]] job::WorkflowStep& step() { return step_; }
 
-  [[nodiscard]] Blob load(const BlobRef& ref) override;
   [[nodiscard]] std::string once(const std::function<std::string()>& compute) override;
   [[nodiscard]] BlobRef keep(std::string bytes) override;
-  [[nodiscard]] std::vector<BlobRef> run(std::vector<StageCall> calls) override;
   /// Like run(), for `count` tasks of any kind. Sets their keys, and does not interpret their
   /// outputs.
   [[nodiscard]] std::vector<BlobRef> await(
       std::size_t count, const std::function<job::Task(std::uint32_t)>& make_task);
 
  private:
-  JobStageRunner(const job::DurableState& state, const BlobLoader& load, std::stop_token stop)
-      : outputs_(state.outputs), load_(load), stop_(std::move(stop)), step_{{state.summary}} {}
+  JobStageRunner(const job::DurableState& state,
+                 const BlobLoader& load,
+                 Buckets* buckets,
+                 std::stop_token stop)
+      : StageRunner(buckets),
+        outputs_(state.outputs),
+        load_(load),
+        stop_(std::move(stop)),
+        step_{{state.summary}} {}
 
-  BlobRef add(TaskKey key, std::string bytes);
+  [[nodiscard]] Blob load_stored(const BlobRef& ref) override;
+  [[nodiscard]] std::vector<StageOutput> execute(std::vector<StageCall> calls) override;
+  [[nodiscard]] std::vector<Blob> parts_of(TaskKey task);
+  BlobRef add(std::uint64_t key, Blob output);
 
   const std::map<std::uint64_t, BlobRef>& outputs_;
   const BlobLoader& load_;
   const std::stop_token stop_;
   job::WorkflowStep step_;
-  std::map<BlobRef, SharedBytes> added_;
+  std::map<BlobRef, SharedBytes> added_;  // The outputs in `step_`.
   TaskKey last_;
 };
 

@@ -111,8 +111,8 @@ DecodedImages decode_images(const std::vector<ManifestImage>& images,
     calls.push_back(decode_call(std::span(images).subspan(first), side));
   }
   DecodedImages decoded;
-  for (const BlobRef& output : runner.run(std::move(calls))) {
-    BinaryReader reader = {stage_result(decoded.owners.emplace_back(runner.load(output)))};
+  for (const StageOutput& output : runner.run(std::move(calls))) {
+    BinaryReader reader = {stage_result(decoded.owners.emplace_back(runner.load(output.result)))};
     while (!reader.rest.empty()) {
       decoded.images.push_back(read_decoded_image(reader, side));
     }

@@ -1,7 +1,8 @@
-// The stages that sum the labels of a table's rows by the cells of its crosses.
+// Computes the target statistics of a table from its encoded partitions.
 #pragma once
 
 #include <span>
+#include <string>
 #include <vector>
 
 #include "ml/crosses/cross.h"
@@ -9,17 +10,16 @@
 
 namespace gradmill::pipeline {
 
-/// An output of the encode stage.
-struct EncodedRows {
-  BlobRef blob;
-  std::uint64_t rows = 0;
-};
+/// Returns the sums over the `stripes` of one partition, in a part for each task of merge_cells().
+[[nodiscard]] std::vector<std::string> count_cells(const ml::CrossPlan& plan,
+                                                   std::span<const std::string> stripes);
 
-/// Counts the cells of each partition, and merges the counts of each cross. Returns
-/// EnsemblePlan::cell_sums, which is empty if `plan` has no crosses.
-[[nodiscard]] std::vector<Blob> sum_cells(const ml::CrossPlan& plan,
-                                          std::span<const EncodedRows> partitions,
-                                          StageRunner& runner);
+/// Returns EnsemblePlan::cell_sums, which may have no bytes. `counts` has the count_cells() of each
+/// partition, which have `rows` rows in all.
+[[nodiscard]] std::vector<Blob> merge_cells(const ml::CrossPlan& plan,
+                                            std::span<const std::vector<Blob>> counts,
+                                            std::uint64_t rows,
+                                            StageRunner& runner);
 
 void register_cross_stages();
 

@@ -5,8 +5,10 @@
 #include <fmt/core.h>
 
 #include "base/binary_codec.h"
+#include "base/plain_text.h"
 #include "job/prediction/prediction_kind.h"
 #include "pipeline/evaluate/evaluation.h"
+#include "pipeline/predict/bucket_output.h"
 #include "pipeline/predict/prediction_writer.h"
 #include "pipeline/split/split.h"
 #include "protocol/file_name.h"
@@ -23,7 +25,8 @@ auto as_tuple(MaybeConst<PredictionSource> auto& source) {
                   source.top,
                   source.interval,
                   source.is_parquet,
-                  source.threshold);
+                  source.threshold,
+                  source.destination);
 }
 
 namespace {
@@ -52,7 +55,7 @@ struct PredictRequest {
   bool imputes_all = false;  ///< See table_part_input().
 };
 
-/// Describes predicted rows. In a task's output, they follow it as CSV.
+/// Describes predicted rows, which are the task's payloads: CSV, in the chunks of a stored file.
 struct PredictedRows {
   std::uint64_t rows = 0;
   std::uint64_t labelled = 0;
@@ -103,6 +106,24 @@ auto as_tuple(MaybeConst<PredictedRows> auto& part) {
                   part.columns,
                   part.warnings,
                   part.decimals);
+}
+
+/// The attachments are the chunks of predicted rows.
+struct WriteRequest {
+  TypedColumns own{};
+  TypedColumns columns{};  ///< Those that fit all partitions.
+  bool is_parquet = false;
+  bool is_file = false;  ///< Whether the payload is a file of its own instead of chunks of one.
+};
+
+auto as_tuple(MaybeConst<WriteRequest> auto& request) {
+  return std::tie(request.own, request.columns, request.is_parquet, request.is_file);
+}
+
+void emit_chunks(const job::StageInput& task, std::string_view bytes) {
+  for (std::size_t at = 0; at < bytes.size(); at += kFileChunkBytesMax) {
+    emit_part(task, std::string(bytes.substr(at, kFileChunkBytesMax)));
+  }
 }
 
 void count_misclassified(const PredictionInput& input,
@@ -180,19 +201,23 @@ std::string predict_stage(const job::StageInput& task) {
   writer.write(predictions);
   writer.finish();
   part.columns = writer.columns();
-  return encode_binary(part) + csv;
+  emit_chunks(task, csv);
+  return encode_binary(part);
 }
 
-/// Returns the CSV rows of predict_stage() in the order of `columns`, with an empty error if only
+bool have_same_order(const TypedColumns& own, const TypedColumns& columns) {
+  return own.size() == columns.size() && std::ranges::is_sorted(positions_by_name(columns, own));
+}
+
+/// Returns CSV rows with their `own` columns in the order of `columns`, with an empty error if only
 /// other parts have that column.
-std::string rows_with_columns(const Blob& predicted, const TypedColumns& columns) {
-  BinaryReader reader{stage_result(predicted)};
-  const TypedColumns own = reader.next<PredictedRows>().columns;
-  const std::vector<std::size_t> positions = positions_by_name(columns, own);
-  const std::string_view rows = reader.rest;
-  if (own.size() == columns.size() && std::ranges::is_sorted(positions)) {
+std::string rows_with_columns(std::string_view rows,
+                              const TypedColumns& own,
+                              const TypedColumns& columns) {
+  if (have_same_order(own, columns)) {
     return std::string(rows);
   }
+  const std::vector<std::size_t> positions = positions_by_name(columns, own);
   std::string csv;
   std::vector<std::string_view> fields;
   bool is_quoted = false;
@@ -214,38 +239,116 @@ std::string rows_with_columns(const Blob& predicted, const TypedColumns& columns
   return csv;
 }
 
-/// Converts its attachment, once the types that fit all partitions are known.
-std::string write_parquet_stage(const job::StageInput& task) {
-  const auto columns = decode_binary<TypedColumns>(task.request);
-  BinaryReader::require(task.attachments.size() == 1);
-  table::ParquetWriter writer;
-  writer.append_csv(rows_with_columns(task.attachments.front(), columns));
-  std::string file;
-  writer.finish(columns, [&](std::string_view bytes) { file += bytes; });
-  return file;
+std::string csv_header(const TypedColumns& columns) {
+  std::string header;
+  for (const table::ParquetColumn& column : columns) {
+    header += table::csv_field(table::escape_for_spreadsheet(column.name)) +
+              (&column == &columns.back() ? '\n' : ',');
+  }
+  return header;
 }
 
-/// Concatenates the outputs of the last tasks.
-void join_output(const std::vector<BlobRef>& parts,
-                 const TypedColumns& columns,
-                 bool is_parquet,
-                 StageRunner& runner,
-                 const PredictionWriter::Sink& write) {
-  if (is_parquet) {
-    std::vector<Blob> loaded;
-    std::vector<std::string_view> files;
-    std::ranges::transform(parts, std::back_inserter(loaded), runner.loader());
-    std::ranges::transform(loaded, std::back_inserter(files), stage_result);
-    table::concatenate_parquet(files, write);
-  } else {
-    for (const table::ParquetColumn& column : columns) {
-      write(table::csv_field(table::escape_for_spreadsheet(column.name)) +
-            (&column == &columns.back() ? '\n' : ','));
-    }
-    for (const BlobRef& part : parts) {
-      write(rows_with_columns(runner.load(part), columns));
+/// Gives rows their final columns and format. For chunks of Parquet, returns ParquetBody::metadata.
+std::string write_stage(const job::StageInput& task) {
+  const auto request = decode_binary<WriteRequest>(task.request);
+  std::string bytes;
+  for (const Blob& chunk : task.attachments) {
+    bytes += *chunk.bytes;
+  }
+  bytes = rows_with_columns(bytes, request.own, request.columns);
+  if (request.is_parquet) {
+    table::ParquetWriter writer;
+    writer.append_csv(std::exchange(bytes, {}));
+    writer.finish(request.columns, [&](std::string_view part) { bytes += part; });
+  }
+  if (request.is_file) {
+    emit_part(task, request.is_parquet ? std::move(bytes) : csv_header(request.columns) + bytes);
+    return "";
+  }
+  const auto body =
+      request.is_parquet ? table::ParquetBody::of(bytes) : table::ParquetBody{bytes, ""};
+  emit_chunks(task, body.pages);
+  return std::string(body.metadata);
+}
+
+/// The predictions of all partitions.
+struct PredictedParts {
+  std::vector<StageOutput> outputs;
+  std::vector<PredictedRows> each{};
+  PredictedRows all{};
+
+  [[nodiscard]] StageCall write_call(std::size_t n, const PredictionSource& source) const {
+    const WriteRequest request = {
+        each[n].columns, all.columns, source.is_parquet, !source.destination.empty()};
+    return {job::stage_input("write", encode_binary(request), outputs[n].parts), each[n].rows};
+  }
+};
+
+void check_destination(const PredictionSource& source, StageRunner& runner) {
+  static_cast<void>(runner.once([&] {
+    check_empty_prefix(runner.buckets(), source.destination);
+    return "";
+  }));
+}
+
+/// Writes an object for each partition with rows, and then the marker of success.
+void write_objects(const PredictedParts& parts,
+                   const PredictionSource& source,
+                   const Digest& job,
+                   StageRunner& runner) {
+  std::vector<StageCall> calls;
+  std::vector<std::string> urls;
+  for (std::size_t n = 0; n < parts.each.size(); ++n) {
+    if (parts.each[n].rows > 0) {
+      urls.push_back(part_url(source.destination,
+                              urls.size(),
+                              job,
+                              source.is_parquet ? OutputFormat::kParquet : OutputFormat::kCsv));
+      calls.emplace_back(parts.write_call(n, source)).destination = urls.back();
     }
   }
+  check_destination(source, runner);  // Something else may have written there meanwhile.
+  static_cast<void>(runner.run(std::move(calls)));
+  mark_success(runner.buckets(), source.destination, urls);
+}
+
+/// Returns the chunks of a stored file. Only its header or footer is made here.
+std::vector<BlobRef> write_stored_file(PredictedParts parts,
+                                       const PredictionSource& source,
+                                       StageRunner& runner) {
+  std::vector<StageCall> calls;
+  std::vector<std::size_t> rewritten;
+  for (std::size_t n = 0; n < parts.each.size(); ++n) {
+    if (parts.each[n].rows > 0 &&
+        (source.is_parquet || !have_same_order(parts.each[n].columns, parts.all.columns))) {
+      calls.push_back(parts.write_call(n, source));
+      rewritten.push_back(n);
+    }
+  }
+  std::vector<std::pair<std::uint64_t, std::string>> footers;
+  for (StageOutput& output : runner.run(std::move(calls))) {
+    auto& [bytes, metadata] = footers.emplace_back(0, stage_result(runner.load(output.result)));
+    for (const Blob& chunk : output.parts) {
+      bytes += chunk.ref.bytes;
+    }
+    parts.outputs[rewritten[footers.size() - 1]] = std::move(output);
+  }
+  return decode_binary<std::vector<BlobRef>>(runner.once([&] {
+    const auto keep_chunks = [&](std::string_view bytes) {
+      return write_chunks(std::bind_front(&StageRunner::keep, &runner),
+                          [&](const auto& write) { write(bytes); });
+    };
+    std::vector<BlobRef> chunks = keep_chunks(source.is_parquet ? std::string(table::kParquetMagic)
+                                                                : csv_header(parts.all.columns));
+    for (const StageOutput& output : parts.outputs) {
+      std::ranges::transform(output.parts, std::back_inserter(chunks), &Blob::ref);
+    }
+    if (source.is_parquet) {
+      std::ranges::copy(keep_chunks(table::joined_parquet_footer(footers)),
+                        std::back_inserter(chunks));
+    }
+    return encode_binary(chunks);
+  }));
 }
 
 StageCall predict_call(PredictRequest request, const Partition& partition, const BlobRef& model) {
@@ -261,7 +364,7 @@ StageCall predict_call(PredictRequest request, const Partition& partition, const
 void impute_runs_of_invalid_values(PredictRequest request,
                                    std::span<const Partition> partitions,
                                    const BlobRef& model,
-                                   std::vector<BlobRef>& parts,
+                                   std::vector<StageOutput>& parts,
                                    StageRunner& runner) {
   request.imputes_all = true;
   std::uint64_t rows = 0;
@@ -269,7 +372,7 @@ void impute_runs_of_invalid_values(PredictRequest request,
   std::vector<std::size_t> repeated;
   std::vector<StageCall> calls;
   for (std::size_t n = 0; n < parts.size(); ++n) {
-    const auto part = decode_binary<PredictedRows>(stage_result(runner.load(parts[n])));
+    const auto part = decode_binary<PredictedRows>(stage_result(runner.load(parts[n].result)));
     rows += part.rows;
     errors += part.errors;
     if (4 * part.errors > part.rows) {
@@ -278,7 +381,7 @@ void impute_runs_of_invalid_values(PredictRequest request,
     }
   }
   if (!calls.empty() && 4 * errors <= rows) {
-    const std::vector<BlobRef> outputs = runner.run(std::move(calls));
+    const std::vector<StageOutput> outputs = runner.run(std::move(calls));
     for (std::size_t n = 0; n < outputs.size(); ++n) {
       parts[repeated[n]] = outputs[n];
     }
@@ -309,20 +412,30 @@ PredictionJob make_partitioned_prediction_job(const PredictionSource& source, Pr
 
 void register_prediction_stages() {
   job::register_stage("predict", reporting_errors<predict_stage>);
-  job::register_stage("write_parquet", reporting_errors<write_parquet_stage>);
+  job::register_stage("write", reporting_errors<write_stage>);
 }
 
 void predict_partitions(const PredictionPlan& plan, StageRunner& runner, job::WorkflowStep& step) {
-  const PredictRequest request = {PredictionSource::decode(*runner.load(plan.source.value()).bytes),
-                                  plan.labelled};
+  register_prediction_stages();
+  PredictRequest request = {PredictionSource::decode(*runner.load(plan.source.value()).bytes),
+                            plan.labelled};
+  Manifest input = std::exchange(request.options.input, {});
   const PredictionSource& source = request.options;
+  add_objects(input, runner);
+  if (!source.destination.empty()) {
+    check_destination(source, runner);
+  }
   const auto signature = model::Signature::of(
       formats::decode_model(runner.load(plan.model.file).bytes, "the model"), "the model");
-  const std::vector<std::string>& paths = source.input.files.training;
-  require_input(has_ranges(paths, source.input, 0, runner.loader()),
-                "the input files must be all CSV or all Parquet");
-  const PartitionedTable split = split_into_ranges(
-      paths, source.input, input_read_options(signature, source.reading, source.keep), runner);
+  const std::vector<std::string>& paths = input.files.training;
+  const std::optional<PartitionedTable> ranges =
+      has_ranges(paths, input, 0, runner.loader())
+          ? split_into_ranges(
+                paths, input, input_read_options(signature, source.reading, source.keep), runner)
+          : std::nullopt;
+  require_input(ranges.has_value(), "the input files must be all CSV or all Parquet");
+  const PartitionedTable& split = *ranges;
+
   std::vector<StageCall> calls;
   for (const Partition& partition : split.partitions) {
     calls.push_back(predict_call(request, partition, plan.model.file));
@@ -332,44 +445,38 @@ void predict_partitions(const PredictionPlan& plan, StageRunner& runner, job::Wo
   summary.unlabelled = split.rows;  // The accuracy is unknown until all tasks have finished.
   summary.batch_rows = static_cast<std::uint32_t>(split.rows / calls.size());
   step.counted = &job::Summary::rows_done;
-  std::vector<BlobRef> parts = runner.run(std::exchange(calls, {}));
+  PredictedParts parts = {runner.run(std::move(calls))};
   step.counted = nullptr;
-  impute_runs_of_invalid_values(request, split.partitions, plan.model.file, parts, runner);
+  impute_runs_of_invalid_values(request, split.partitions, plan.model.file, parts.outputs, runner);
 
-  PredictedRows all;
-  all.warnings = split.notes;
-  for (std::size_t n = 0; n < parts.size(); ++n) {
-    all.append(decode_binary<PredictedRows>(stage_result(runner.load(parts[n]))),
-               split.partitions[n].ranges.front().path);
+  parts.all.warnings = split.notes;
+  for (std::size_t n = 0; const StageOutput& output : parts.outputs) {
+    parts.each.push_back(decode_binary<PredictedRows>(stage_result(runner.load(output.result))));
+    parts.all.append(parts.each.back(), split.partitions[n++].ranges.front().path);
   }
+  const PredictedRows& all = parts.all;
+  require_input(all.rows > 0, plain_line(paths.front()) + ": has a header but no data rows");
   require_input(all.errors == 0 || all.errors < all.rows, "no row is usable: " + all.first_error);
   summary.rows = summary.rows_done = all.rows;
   summary.misclassified = all.misclassified;
   summary.unlabelled = all.rows - all.labelled;
-  if (source.is_parquet) {
-    for (const BlobRef& part : parts) {
-      calls.push_back(
-          {job::stage_input("write_parquet", encode_binary(all.columns), {{part, nullptr}})});
-    }
-    parts = runner.run(std::move(calls));
+  PredictionFile file = {{}, source.is_parquet, all.errors, condense(all.warnings)};
+  if (source.destination.empty()) {
+    file.chunks = write_stored_file(parts, source, runner);
+  } else {
+    const Digest job =
+        sha256(std::string(*runner.load(*plan.source).bytes) + plan.model.file.digest.hex());
+    write_objects(parts, source, job, runner);
   }
-  step.commit.outputs[job::kFileOutput] = make_blob(runner.once([&] {
-    const auto keep = [&](std::string chunk) { return runner.keep(std::move(chunk)); };
-    const auto join = [&](const PredictionWriter::Sink& write) {
-      join_output(parts, all.columns, source.is_parquet, runner, write);
-    };
-    PredictionFile file = {
-        write_chunks(keep, join), source.is_parquet, all.errors, condense(all.warnings)};
-    if (all.errors > 0) {
-      file.warnings.push_back(
-          {.code = "unusable_rows",
-           .message = fmt::format("rows without a prediction: {} of {}, first at {}",
-                                  all.errors,
-                                  all.rows,
-                                  all.first_error)});
-    }
-    return file.encode();
-  }));
+  if (all.errors > 0) {
+    file.warnings.push_back(
+        {.code = "unusable_rows",
+         .message = fmt::format("rows without a prediction: {} of {}, first at {}",
+                                all.errors,
+                                all.rows,
+                                all.first_error)});
+  }
+  step.commit.outputs[job::kFileOutput] = make_blob(file.encode());
   step.outcome = job::prediction_outcome(plan, summary);
 }
 

@@ -18,6 +18,7 @@ struct PredictionSource {
   std::optional<double> interval{};  ///< The coverage of the prediction intervals.
   bool is_parquet = false;           ///< Otherwise the output is CSV.
   std::optional<Threshold> threshold{};
+  std::string destination{};  ///< The prefix in a bucket that gets the output, or empty.
 
   [[nodiscard]] std::string encode() const;
   /// Safe for untrusted bytes. Throws Error(kInvalidInput).
@@ -31,7 +32,8 @@ struct PredictionSource {
 /// Lets this process run the tasks of predict_partitions().
 void register_prediction_stages();
 
-/// The workflow of such a job; see replay().
+/// The workflow of such a job; see replay(). Its output job::kFileOutput is a PredictionFile, which
+/// has no chunks if the output has gone to a bucket.
 void predict_partitions(const PredictionPlan& plan, StageRunner& runner, job::WorkflowStep& step);
 
 }  // namespace gradmill::pipeline

@@ -37,6 +37,8 @@ struct PartitionRequest {
   table::ReadOptions reading{};
   table::SchemaOptions columns{};
   ProfileOptions profile{};
+  bool weighs_classes = false;
+  ml::CrossPlan crosses{};
 };
 
 /// The attachments are the profiles of the training table, and then those of the validation table.
@@ -56,7 +58,9 @@ auto as_tuple(MaybeConst<PartitionRequest> auto& request) {
                   request.is_validation,
                   request.reading,
                   request.columns,
-                  request.profile);
+                  request.profile,
+                  request.weighs_classes,
+                  request.crosses);
 }
 auto as_tuple(MaybeConst<PlanRequest> auto& request) {
   return std::tie(request.options,
@@ -81,11 +85,13 @@ struct PlanResponse {
 
 std::string profile_stage(const job::StageInput& input) {
   const auto request = decode_binary<PartitionRequest>(input.request);
-  return profile_partition(
-      read_partition(request.partition, request.reading, input.attachments, input.stop),
-      request.partition.first_row,
-      request.columns,
-      request.profile);
+  emit_part(input,
+            profile_partition(
+                read_partition(request.partition, request.reading, input.attachments, input.stop),
+                request.partition.first_row,
+                request.columns,
+                request.profile));
+  return "";
 }
 
 std::string plan_stage(const job::StageInput& input) {
@@ -93,7 +99,9 @@ std::string plan_stage(const job::StageInput& input) {
   BinaryReader::require(request.training_profiles <= input.attachments.size() &&
                         !request.facts.files.training.empty());
   std::vector<std::string_view> profiles;
-  std::ranges::transform(input.attachments, std::back_inserter(profiles), stage_result);
+  for (const Blob& profile : input.attachments) {
+    profiles.push_back(*profile.bytes);
+  }
   const std::span<const std::string_view> all = profiles;
   TableProfile training(all.first(request.training_profiles), request.columns);
   TableProfile validation(all.subspan(request.training_profiles), request.columns);
@@ -117,14 +125,23 @@ std::string plan_stage(const job::StageInput& input) {
              .encode();
 }
 
+/// The parts of its payloads are the stripes, followed by the counts of cells.
 std::string encode_stage(const job::StageInput& input) {
   const auto request = decode_binary<PartitionRequest>(input.request);
   BinaryReader::require(!input.attachments.empty());
-  return encode_partition(
+  PartitionEncoding encoding = encode_partition(
       read_partition(request.partition, request.reading, input.attachments, input.stop).table,
       request.slice,
       TablePlan::decode_rule(PlanResponse(input.attachments.back()).plan, request.is_validation),
+      request.weighs_classes,
       input.stop);
+  std::vector<std::string> counts = count_cells(request.crosses, encoding.stripes);
+  for (std::vector<std::string>* const parts : {&encoding.stripes, &counts}) {
+    if (!parts->empty()) {
+      input.emit(pack_payload(std::move(*parts)));
+    }
+  }
+  return std::move(encoding.summary);
 }
 
 class TableWorkflow {
@@ -165,19 +182,20 @@ class TableWorkflow {
     add_encoding_calls(training_, encoded.plan, planned.ref, calls);
     const std::size_t of_training = calls.size();
     add_encoding_calls(validation_, encoded.plan, planned.ref, calls);
-    std::vector<EncodedRows> training;
-    for (std::size_t n = 0; n < of_training; ++n) {
-      training.push_back({{}, calls[n].rows});
-    }
-    const std::vector<BlobRef> outputs = runner_.run(std::move(calls));
-    for (std::size_t n = 0; n < of_training; ++n) {
-      training[n].blob = outputs[n];
-    }
-    encoded.cell_sums = sum_cells(encoded.plan.crosses, training, runner_);
-    for (const BlobRef& output : outputs) {
+    std::vector<std::vector<Blob>> counts;
+    for (StageOutput& output : runner_.run(std::move(calls))) {
+      const Blob summary = runner_.load(output.result);
+      const std::size_t stripes = EncodedPartition(stage_result(summary)).shards.size();
+      BinaryReader::require(stripes <= output.parts.size());
+      if (counts.size() < of_training) {
+        counts.emplace_back(output.parts.begin() + static_cast<std::ptrdiff_t>(stripes),
+                            output.parts.end());
+      }
+      output.parts.resize(stripes);
       (encoded.training.size() < of_training ? encoded.training : encoded.validation)
-          .push_back(runner_.load(output));
+          .push_back({summary, std::move(output.parts)});
     }
+    encoded.cell_sums = merge_cells(encoded.plan.crosses, counts, rows_, runner_);
     return encoded;
   }
 
@@ -189,13 +207,22 @@ class TableWorkflow {
     table::ReadOptions reading{};
     std::vector<Partition> partitions{};
     ProfileOptions how{};
-    std::vector<BlobRef> profiles{};
+    std::vector<Blob> profiles{};
   };
 
-  [[nodiscard]] StageCall call(const char* stage, const Input& table, PartitionSlice slice) const {
+  [[nodiscard]] StageCall call(const char* stage,
+                               const Input& table,
+                               PartitionSlice slice,
+                               const ml::CrossPlan& crosses = {}) const {
     const Partition& partition = table.partitions[slice.partition];
-    const PartitionRequest request = {
-        partition, slice, &table == &validation_, table.reading, request_.columns, table.how};
+    const PartitionRequest request = {partition,
+                                      slice,
+                                      &table == &validation_,
+                                      table.reading,
+                                      request_.columns,
+                                      table.how,
+                                      !source_.options.class_weights.empty(),
+                                      crosses};
     return {job::stage_input(stage, encode_binary(request), partition.chunks()), partition.rows()};
   }
 
@@ -210,7 +237,11 @@ class TableWorkflow {
           std::max(2 * rows * plan.schema.columns.size(), manifest_.partition_bytes / 2);
       const std::uint64_t slices = 1 + rows * plan.features / (values_max + 1);
       for (std::uint64_t slice = 0; slice < slices; ++slice) {
-        calls.emplace_back(call("encode", table, {n, slice, slices}))
+        calls
+            .emplace_back(call("encode",
+                               table,
+                               {n, slice, slices},
+                               &table == &training_ ? plan.crosses : ml::CrossPlan()))
             .input.attachments.push_back({planned, nullptr});
       }
     }
@@ -221,7 +252,9 @@ class TableWorkflow {
       return *table.parsed;
     }
     if (has_ranges(table.paths, manifest_, kPartitionsOfLargeTable, runner_.loader())) {
-      return split_into_ranges(table.paths, manifest_, table.reading, runner_);
+      if (auto ranges = split_into_ranges(table.paths, manifest_, table.reading, runner_)) {
+        return *std::move(ranges);
+      }
     }
     return decode_binary<PartitionedTable>(runner_.once([&] {
       return encode_binary(split_rows(table::read_table(table.paths, table.reading, source_.files),
@@ -248,29 +281,25 @@ class TableWorkflow {
     for (std::size_t n = 0; n < table.partitions.size(); ++n) {
       calls.push_back(call("profile", table, {n}));
     }
-    table.profiles = runner_.run(std::move(calls));
+    table.profiles.clear();
+    std::ranges::transform(
+        runner_.run(std::move(calls)), std::back_inserter(table.profiles), &StageOutput::only_part);
   }
 
   [[nodiscard]] table::ReadOptions validation_reading() {
     if (validation_.parsed) {
       return {};
     }
-    const Blob first = runner_.load(training_.profiles.front());
-    return table::options_like(
-        TableProfile(std::array{stage_result(first)}, request_.columns).sample(),
-        training_.reading);
+    const Blob first = runner_.load_part(training_.profiles.front());
+    return table::options_like(TableProfile(std::array{*first.bytes}, request_.columns).sample(),
+                               training_.reading);
   }
 
   Blob run_planning() {
-    std::vector<Blob> profiles;
-    for (const Input* const table : {&training_, &validation_}) {
-      for (const BlobRef& profile : table->profiles) {
-        profiles.push_back({profile, nullptr});
-      }
-    }
-    return runner_.load(
-        runner_.run({{job::stage_input("plan", encode_binary(request_), profiles), rows_}})
-            .front());
+    std::vector<Blob> profiles = training_.profiles;
+    profiles.insert(profiles.end(), validation_.profiles.begin(), validation_.profiles.end());
+    const StageCall planning = {job::stage_input("plan", encode_binary(request_), profiles), rows_};
+    return runner_.load(runner_.run({planning}).front().result);
   }
 
   const TableSource& source_;
@@ -292,7 +321,9 @@ void register_table_stages() {
   job::register_stage("profile", reporting_errors<profile_stage>);
   job::register_stage("plan", reporting_errors<plan_stage>);
   job::register_stage("encode", reporting_errors<encode_stage>);
+  register_split_stages();
   register_cross_stages();
+  register_join_stages();
 }
 
 EncodedTable encode_table(const TableSource& source, StageRunner& runner) {
@@ -304,10 +335,11 @@ TablePlan preview_plan(const TableSource& source, StageRunner& runner) {
   return TablePlan::decode(PlanResponse(TableWorkflow(source, runner).plan()).plan);
 }
 
-TrainingJob make_table_job(EncodedTable encoded, const TrainingOptions& options) {
+TrainingJob make_table_job(const TableSource& source, StageRunner& runner) {
+  EncodedTable encoded = encode_table(source, runner);
   release_freed_memory();
-  TrainingJob job = join_partitions(std::move(encoded), options);
-  finish_job(job, options);
+  TrainingJob job = join_partitions(std::move(encoded), source.options, runner);
+  finish_job(job, source.options);
   return job;
 }
 

@@ -27,8 +27,8 @@ void register_table_stages();
 /// Like encode_table(), but stops after the plan.
 [[nodiscard]] TablePlan preview_plan(const TableSource& source, StageRunner& runner);
 
-/// Joins a table without embedded columns, and finishes its job.
-[[nodiscard]] TrainingJob make_table_job(EncodedTable encoded, const TrainingOptions& options);
+/// Encodes and joins a table without embedded columns, and finishes its job.
+[[nodiscard]] TrainingJob make_table_job(const TableSource& source, StageRunner& runner);
 
 /// Moves parsed tables into `manifest`, as partitions that `keep` turns into blobs.
 void add_parsed_tables(DataSet data,

@@ -93,9 +93,15 @@ bool ByteInput::read(std::string& bytes) {
 }
 
 void ByteInput::check_size(std::uint64_t bytes) const {
-  if (bytes > bytes_max_) {
+  check_decompressed_size(name_, bytes, bytes_max_);
+}
+
+void check_decompressed_size(const std::string& name,
+                             std::uint64_t bytes,
+                             std::uint64_t bytes_max) {
+  if (bytes > bytes_max) {
     throw invalid_input(
-        fmt::format("{}: exceeds the limit of {} bytes after decompression", name_, bytes_max_));
+        fmt::format("{}: exceeds the limit of {} bytes after decompression", name, bytes_max));
   }
 }
 

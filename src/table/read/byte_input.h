@@ -67,4 +67,7 @@ class ByteInput {
   std::uint64_t bytes_max_ = UINT64_MAX;
 };
 
+/// Throws Error(kInvalidInput) about the file `name` if `bytes` exceeds `bytes_max`.
+void check_decompressed_size(const std::string& name, std::uint64_t bytes, std::uint64_t bytes_max);
+
 }  // namespace gradmill::table

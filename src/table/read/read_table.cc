@@ -6,6 +6,7 @@
 #include <system_error>
 #include <utility>
 
+#include "base/buckets.h"
 #include "base/error.h"
 #include "base/formats/natural_order.h"
 #include "base/plain_text.h"
@@ -115,6 +116,10 @@ void check_is_text(ByteInput& input) {
 
 std::vector<std::string> list_table_files(const std::string& path, const FileSystem& file_system) {
   if (!file_system.is_directory(path)) {
+    require_input(path.find("://") == std::string::npos || is_s3_url(path) ||
+                      file_system.is_regular_file(path),
+                  plain_line(path.substr(0, path.find("://"))) +
+                      ":// URLs are not supported; use s3:// or https://");
     return {path};
   }
   std::vector<std::string> all = list_through_partitions(path, file_system);

@@ -64,10 +64,11 @@ const std::map<std::string, std::set<std::string>> kServed = {
       "listModels",    "listNodes",     "modelStatistics", "predict",          "servedModel",
       "putRows",       "logOut"}},
     {"operator admin",
-     {"addNode",       "collectGarbage", "commitFiles",  "controlJob",    "deleteFiles",
-      "deleteJob",     "deleteModel",    "getFileChunk", "getFiles",      "importModel",
-      "locateFile",    "promoteModel",   "putBlob",      "putFileChunk",  "removeNode",
-      "rollbackModel", "setBatchRows",   "setFaults",    "setScheduling", "submitJob"}}};
+     {"addNode",       "collectGarbage", "commitFiles",   "controlJob",   "deleteFiles",
+      "deleteJob",     "deleteModel",    "getFileChunk",  "getFiles",     "importModel",
+      "listObjects",   "readObject",     "locateFile",    "promoteModel", "putBlob",
+      "putFileChunk",  "removeNode",     "rollbackModel", "setBatchRows", "setFaults",
+      "setScheduling", "submitJob"}}};
 
 /// Returns an empty list for a call without an entry.
 std::string served_by(const std::string& call) {

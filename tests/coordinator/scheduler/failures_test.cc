@@ -188,6 +188,17 @@ TEST_F(Retries, ALostInputFailsTheJobAtOnce) {
   EXPECT_EQ(job("job").end.reason, "data_lost");
 }
 
+TEST_F(Retries, ALostPayloadIsComputedAgainFromTheLastCommit) {
+  start(1);
+  nodes_[0].uploads_payloads = true;
+  submit("job", {.rounds = 3, .tasks = 4});
+  run_for(550ms);
+  perform(scheduler_->fail("job", {"data_lost", ""}, now_));
+  finish("job");
+  EXPECT_EQ(job("job").state, JobState::kSucceeded);
+  EXPECT_EQ(logged("results_lost"), 1U);
+}
+
 TEST_F(CircuitBreaker, DoublesUpToFiveSecondsAndCountsConcurrentFaultsOnce) {
   start(1);
   for (const auto pause : {100ms, 200ms, 400ms, 800ms, 1600ms, 3200ms, 5000ms, 5000ms}) {

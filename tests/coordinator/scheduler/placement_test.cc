@@ -62,6 +62,32 @@ TEST_F(Placement, SendsALargeShardToOneNodeUntilThatIsLost) {
   EXPECT_LT(finish("job"), 10s);
 }
 
+const TestJob kFitInRounds = {
+    .operation = Operation::kFitRound, .rounds = 30, .tasks = 4, .shard_bytes = 100'000'000};
+
+TEST_F(Placement, ARoundOfAFitWaitsForTheNodeThatHasItsShard) {
+  start(4, "random");
+  submit("job", kFitInRounds);
+  run_for(250ms);
+  history_.clear();
+  std::set<std::pair<NodeId, Digest>> copies;
+  finish("job");
+  for (const StartAttempt& attempt : all<StartAttempt>()) {
+    copies.emplace(attempt.node, attempt.request.input.shard.digest);
+  }
+  EXPECT_LE(copies.size(), 6U) << "the policy alone would send every shard to every node";
+}
+
+TEST_F(Placement, AnIdleNodeTakesAShardAlthoughNoTaskWaitsAsLongAsItsTransfer) {
+  start(1);
+  submit("job", kFitInRounds);
+  run_for(450ms);
+  const NodeId idle = add_node();
+  run_for(200ms);
+  EXPECT_EQ(node(idle).tally.tasks, 0U);
+  EXPECT_LT(finish("job"), 7s) << "one node would need another 10.8 s";
+}
+
 TEST_F(Placement, ARefusedTaskGoesToTheNextNodeAtOnce) {
   start(3, "round-robin");
   nodes_[0].outcome = nodes_[1].outcome = AttemptStatus::kRefused;

@@ -267,6 +267,9 @@ void SchedulerFixture::end_attempt_after(Duration delay, const TaskId& id, Attem
       if (status == AttemptStatus::kWorkerFault) {
         outcome.result.output = make_blob(nodes_[on].items);
       }
+      if (nodes_[on].uploads_payloads) {
+        outcome.result.payloads.emplace_back().blob.pin = std::make_shared<int>();
+      }
       outcome.result.compute_seconds = to_seconds(now_ - started_at);
       perform(scheduler_->attempt_ended(on, id, std::move(outcome), now_));
     }

@@ -46,6 +46,7 @@ struct TestNode {
   /// The output for kWorkerFault. An item has succeeded ('.'), crashed ('c') or lacked memory
   /// ('m').
   std::string items{};
+  bool uploads_payloads = false;
 };
 
 class SchedulerFixture : public testing::Test {

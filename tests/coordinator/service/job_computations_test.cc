@@ -9,6 +9,7 @@
 #include <gtest/gtest.h>
 #include <spdlog/spdlog.h>
 
+#include "coordinator/service/allowed_buckets.h"
 #include "coordinator/service/blob_repository.h"
 
 namespace gradmill::coordinator {
@@ -77,7 +78,8 @@ class JobComputationsTest : public testing::Test {
                                return std::make_unique<SingleComputation>(body_);
                              },
                              [this](Actions actions) { perform(std::move(actions)); }};
-  JobComputations computations_{scheduler_, {}, {}};
+  AllowedBuckets buckets_{{}, nullptr};
+  JobComputations computations_{scheduler_, {}, {}, buckets_};
 };
 
 TEST_F(JobComputationsTest, RetriesWhileTheStoreIsUnavailable) {

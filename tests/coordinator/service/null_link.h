@@ -21,6 +21,10 @@ class NullLink : public NodeLink {
   void cancel_task(const TaskId& /*task*/) override {}
   void put_blob(const Blob& /*blob*/) override {}
   Blob get_blob(const BlobRef& /*blob*/) override { return {}; }
+  TransferResponse transfer(const TransferRequest& /*request*/,
+                            std::chrono::milliseconds /*wait*/) override {
+    return {};
+  }
   std::optional<Predictions> predict(const Digest& /*model*/,
                                      std::span<const RawRows> /*parts*/,
                                      std::chrono::milliseconds /*deadline*/) override {

@@ -95,6 +95,10 @@ class InProcessLink final : public NodeLink {
   }
   void put_model(const Blob& /*file*/) override {}
   Blob get_blob(const BlobRef& blob) override { return node_.worker.get_blob(fence_, blob); }
+  TransferResponse transfer(const TransferRequest& /*request*/,
+                            std::chrono::milliseconds /*wait*/) override {
+    return {true, "there is no S3 service"};
+  }
   std::optional<wire::FaultState> set_faults(const FaultSettings& /*faults*/) override {
     return {};
   }

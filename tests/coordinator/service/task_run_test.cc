@@ -41,7 +41,14 @@ class ScriptedTaskLink final : public NullLink {
     ++fetched;
     return on_get();
   }
+  TransferResponse transfer(const TransferRequest& request,
+                            std::chrono::milliseconds /*wait*/) override {
+    transfers.push_back(request);
+    return {true, transfer_failure};
+  }
 
+  std::vector<TransferRequest> transfers;
+  std::string transfer_failure;
   TaskResponse response;
   std::function<void()> on_run = [] {};
   std::function<void(bool)> on_poll;
@@ -209,8 +216,84 @@ TEST_F(TaskRunTest, SlotsShareAnUploadAndRepeatItOnlyIfItFails) {
   }
   EXPECT_EQ(puts, 2);
   EXPECT_EQ(done, kSlots - 1);
-  uploads_.upload(input_.shard.digest, uploads_.sequence(), [&] { ++puts; });
+  uploads_.upload(
+      {input_.shard.digest}, uploads_.sequence(), [&](const auto& /*blobs*/) { ++puts; });
   EXPECT_EQ(puts, 3) << "a node that lacks the blob later has evicted it";
+}
+
+/// A node with a large shard to get, and a large payload to put.
+class DirectTransferTest : public TaskRunTest, private DirectStore {
+ protected:
+  DirectTransferTest() {
+    hooks_.stores.store = this;
+    hooks_.access = &access_;
+    input_.shard = shard_.ref;
+    hooks_.load = [this](const BlobRef& /*ref*/) { return shard_; };
+    task_->input.slices = 1;
+    task_->output_bytes_max = shard_.ref.bytes;
+    link_.response.result = {.output = make_blob(""),
+                             .payloads = {{{shard_.ref, nullptr}, {}, "md5"}}};
+    link_.response.output_checksum = checksum("");
+    link_.on_get = [this] { return shard_; };
+    link_.on_put = [this] { ++relayed_; };
+    link_.on_run = [this] {
+      link_.response.state = TaskState::kDone;
+      if (calls_++ % 2 == 0) {
+        report_missing(shard_.ref.digest);
+      }
+    };
+  }
+
+  const Blob shard_ = make_blob(std::string(kDirectBytesMin + 1, 'x'));
+  NodeAccess access_;
+  BlobPin stored_ = std::make_shared<int>();
+  int relayed_ = 0;
+  int calls_ = 0;
+
+ private:
+  std::optional<SignedRequest> sign_read(const BlobRef& /*blob*/,
+                                         std::uint64_t /*offset*/,
+                                         std::uint64_t /*bytes*/) override {
+    return SignedRequest{"read"};
+  }
+  DirectUpload begin_upload(const BlobRef& /*blob*/, const std::string& /*md5*/) override {
+    return {{"write"}, [this] { return stored_; }};
+  }
+  void lend(const Blob& /*blob*/) override {}
+};
+
+TEST_F(DirectTransferTest, NoLargeBlobPassesTheCoordinator) {
+  const Blob payload = run().result.payloads.at(0).blob;
+  EXPECT_EQ(payload.pin, stored_);
+  EXPECT_EQ(payload.bytes, nullptr);
+  EXPECT_EQ(link_.transfers.size(), 2U);
+  EXPECT_EQ(relayed_ + link_.fetched, 0);
+}
+
+TEST_F(DirectTransferTest, AnUploadCountsOnlyIfTheStoreHasIt) {
+  stored_ = nullptr;
+  EXPECT_EQ(run().result.payloads.at(0).blob.bytes, shard_.bytes);
+  EXPECT_NE(access_.store.failure(), "");
+}
+
+TEST_F(DirectTransferTest, ANodeThatCannotUseTheStoreIsRelayedWithoutFurtherTries) {
+  link_.transfer_failure = "no route";
+  for (const int runs : {1, 2}) {
+    EXPECT_EQ(run().result.payloads.at(0).blob.bytes, shard_.bytes);
+    EXPECT_EQ(relayed_, runs);
+  }
+  EXPECT_EQ(link_.transfers.size(), 1U);
+  EXPECT_EQ(access_.store.failure(), "no route");
+  EXPECT_TRUE(access_.store.admits(TimePoint::clock::now() + std::chrono::minutes(1)));
+}
+
+TEST_F(DirectTransferTest, AnOutageOfTheStoreIsNotBlamedOnTheNode) {
+  link_.transfer_failure = "HTTP 503";
+  hooks_.load = [](const BlobRef& /*ref*/) -> Blob {
+    throw Error(ErrorCode::kUnavailable, "down");
+  };
+  EXPECT_EQ(run().status, AttemptStatus::kUnavailable);
+  EXPECT_EQ(access_.store.failure(), "");
 }
 
 }  // namespace

@@ -82,6 +82,10 @@ class EchoLink final : public NodeLink {
   void cancel_task(const TaskId& /*task*/) override {}
   void put_blob(const Blob& /*blob*/) override {}
   Blob get_blob(const BlobRef& /*blob*/) override { return {}; }
+  TransferResponse transfer(const TransferRequest& /*request*/,
+                            std::chrono::milliseconds /*wait*/) override {
+    return {};
+  }
   std::optional<wire::FaultState> set_faults(const FaultSettings& /*faults*/) override {
     return {};
   }

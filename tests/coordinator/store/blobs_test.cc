@@ -1,4 +1,6 @@
 // Garbage collection and corruption.
+#include "blob/s3_signature.h"
+#include "blob/url_transfers.h"
 #include "coordinator/store/backup.h"
 #include "coordinator/store/blob_parts.h"
 #include "coordinator/store/fixture.h"
@@ -38,6 +40,62 @@ TEST_P(StoreContract, ASharedBlobIsCollectedAfterItsLastReference) {
   commit({JobRemoved{"b"}});
   EXPECT_EQ(jobs().collect_garbage().bytes, listed.bytes);
   EXPECT_THAT(sandbox_.object_keys(), IsEmpty());
+}
+
+/// Uploads `content` as a node would, and claims that it is the blob `ref`. Returns the pin.
+BlobPin upload_directly(DirectStore& store, const BlobRef& ref, std::string_view content) {
+  const DirectUpload upload = store.begin_upload(ref, blob::content_md5(content));
+  EXPECT_EQ(upload.finish(), nullptr) << "nothing has arrived yet";
+  try {
+    blob::PresignedTransfers().upload(upload.request, content, {});
+  } catch (const Error&) {  // Some services check the digest.
+  }
+  return upload.finish();
+}
+
+JobCommitted with_output(const std::string& job, const BlobRef& uploaded) {
+  JobCommitted record = finished(job, 1);
+  record.commit.outputs[7] = {uploaded, nullptr};
+  return record;
+}
+
+TEST_P(StoreContract, AnUploadOfANodeLastsAsLongAsItsPinOrACommit) {
+  if (jobs().direct() == nullptr) {
+    GTEST_SKIP() << "it needs S3";
+  }
+  const Blob kept = large_blob(1);
+  const Blob dropped = large_blob(2);
+  std::array pins = {upload_directly(*jobs().direct(), kept.ref, *kept.bytes),
+                     upload_directly(*jobs().direct(), dropped.ref, *dropped.bytes)};
+  jobs().collect_garbage();
+  EXPECT_TRUE(leader_->has(kept) && leader_->has(dropped));
+  commit({added("a"), with_output("a", kept.ref)});
+  restart();  // As after a crash, nothing has released the pins.
+  pins = {};
+  jobs().collect_garbage();
+  EXPECT_TRUE(leader_->has(kept));
+  EXPECT_THAT(sandbox_.object_keys(), SizeIs(1));
+}
+
+TEST_P(StoreContract, AnUploadOfANodeReplacesOnlyACorruptBlob) {
+  if (jobs().direct() == nullptr) {
+    GTEST_SKIP() << "it needs S3";
+  }
+  const Blob shard = large_blob(1);
+  commit({added_with("a", shard)});
+  for (const bool is_repair : {false, true}) {
+    if (is_repair) {
+      sandbox_.corrupt(shard);
+      EXPECT_FALSE(leader_->has(shard));
+    }
+    BlobPin pin =
+        upload_directly(*jobs().direct(), shard.ref, *large_blob(is_repair ? 1 : 2).bytes);
+    commit({with_output("a", shard.ref)});
+    restart();
+    pin.reset();
+    jobs().collect_garbage();
+    EXPECT_TRUE(leader_->has(shard));
+  }
 }
 
 /// Returns versions that differ only in one weight of their head.

@@ -89,16 +89,25 @@ std::vector<std::vector<std::string>> preview_of(const table::Table& table) {
 }
 
 wire::DataDescription describe_data(Call& call, const wire::DescribeDataRequest& request) {
-  if (request.data_id.ends_with('/')) {
+  constexpr std::uint64_t kDescribedBytes = std::uint64_t{32} << 20U;
+  const bool is_in_bucket = is_s3_url(request.data_id);
+  if (!is_in_bucket && request.data_id.ends_with('/')) {
     return describe_stored_images(call, request);
   }
   const pipeline::TrainingOptions options = pipeline::parse_training_options(request.options);
-  const FileManifest file = call.backend.uploads.open(request.data_id);
+  Uploads& uploads = call.backend.uploads;
+  const FileManifest file = is_in_bucket ? FileManifest() : uploads.open(request.data_id);
   const Uploads::Reservation reservation(
-      call.backend.uploads, call.caller(), call.backend.uploads.bytes_to_reserve(file));
+      uploads, call.caller(), is_in_bucket ? UINT64_MAX : uploads.bytes_to_reserve(file));
   wire::DataDescription description;
-  description.file = report_table(report_file(file.info));
-  table::Table table = call.backend.uploads.read(file, options.reading);
+  if (is_in_bucket) {
+    description.file.data_id = description.file.name = request.data_id;
+  } else {
+    description.file = report_table(report_file(file.info));
+  }
+  table::Table table =
+      is_in_bucket ? read_bucket_table(call, request.data_id, options.reading, kDescribedBytes)
+                   : uploads.read(file, options.reading);
   description.model = pipeline::default_model_name(description.file.data_id);
   description.names = names_in(table);
   description.preview = preview_of(table);
@@ -157,7 +166,9 @@ wire::JobAccepted predict_data(Call& call, const wire::PredictDataRequest& reque
   Submission submission = submission_of(request, call.principal.user);
   call.subject = submission.id;
   submission.options.output = requested_output(request, plan.model);
-  require_input(request.keep.empty() ||
+  const bool reads_bucket = is_s3_url(request.data_id);
+  require_input(limit == 0 || !reads_bucket, "'limit' applies only to stored files");
+  require_input(request.keep.empty() || reads_bucket ||
                     (limit == 0 && pipeline::reads_table_rows(
                                        plan.model, parse_store_path(request.data_id).name)),
                 "'keep' applies only to table rows");
@@ -170,7 +181,11 @@ wire::JobAccepted predict_data(Call& call, const wire::PredictDataRequest& reque
                                             .allows_small_input = request.data_id.ends_with('/')},
                                            plan,
                                            coordinator_resolvers(call, {}));
-  if (!job) {
+  if (!job && reads_bucket) {
+    submission.reservation = &reservation.emplace(uploads, call.caller(), UINT64_MAX);
+    job = pipeline::make_prediction_job(
+        bucket_input(call, request.data_id, signature, request.keep), signature, plan);
+  } else if (!job) {
     const bool takes_images = model->item_columns.holds_images;
     const bool is_folder = takes_images && request.data_id.ends_with('/');
     require_input(is_folder || !request.data_id.ends_with('/'),
@@ -192,6 +207,8 @@ wire::JobAccepted predict_data(Call& call, const wire::PredictDataRequest& reque
   }
   submission.options.record_inputs(job->inputs, job->blobs);
   submit_job(call.backend.coordinator, submission, job->specification, job->blobs);
+  call.bucket_use = (reads_bucket ? " reads " + request.data_id : "") +
+                    (is_s3_url(request.output) ? " writes " + request.output : "");
   wire::JobAccepted accepted;
   accepted.job_id = submission.id;
   Diagnostics warnings = call.backend.models.warnings_on(reference, *model);

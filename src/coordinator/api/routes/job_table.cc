@@ -150,6 +150,7 @@ http::Response download_job_output(Call& call, const wire::GetJobRequest& reques
   require_input(job.status.state == wire::JobState::SUCCEEDED,
                 "job '" + id + "' did not predict all rows; request its /predictions instead");
   if (const std::string& stored = job.status.prediction.output; !stored.empty()) {
+    require_input(!is_s3_url(stored), "job '" + id + "' has written its output to " + stored);
     return send_file(call, parse_file_ref(stored.substr(kStoreScheme.size())));
   }
   if (!wire::prediction_plan_of(job).source) {

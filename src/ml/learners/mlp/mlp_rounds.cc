@@ -8,6 +8,7 @@
 #include "ml/ensemble/fit_start.h"
 #include "ml/ensemble/member.h"
 #include "ml/ensemble/resumable_fit.h"
+#include "ml/learners/mlp/round_slices.h"
 #include "ml/learners/mlp/search.h"
 #include "ml/learners/mlp/shard_round.h"
 #include "ml/numerics/flush_subnormals.h"
@@ -61,8 +62,10 @@ class RoundMerge {
  public:
   RoundMerge(const TrainingConfig& rule,
              std::span<const Blob> state,
-             std::span<const std::string_view> answers)
+             std::span<const std::string_view> answers,
+             Slice slice)
       : rule_(rule),
+        slice_(slice),
         answers_(answers),
         next_{{state.begin(), state.end()}},
         message_(decode_fields<RoundMessage<T>>(*next_.blobs.at(kNextMessage).bytes)),
@@ -116,14 +119,19 @@ class RoundMerge {
         add_multiple(message_.relevance, answer.relevance, answer.weight / total_weight_);
       }
     }
-    std::vector<T>& flat = message_.layers = seeded_parameters<T>(
+    std::vector<T> flat = seeded_parameters<T>(
         member_rule(rule_, message_.spec.fold % rule_.members), message_.relevance);
     const std::size_t layers = parameter_count(rule_.topology);
-    message_.embeddings.append({flat.data() + layers, member_spec(rule_).embedding_size()},
-                               rule_.topology.units[1]);
-    message_.accumulators.resize(rule_.inputs.embedding_rows());
+    const std::size_t units = rule_.topology.units[1];
+    const SliceBounds bounds(rule_, slice_);
+    const T* const rows = flat.data() + layers;
+    message_.embeddings.append(
+        bounds.of_rows(std::vector(rows, rows + member_spec(rule_).embedding_size()), units),
+        units);
+    message_.accumulators.resize(message_.embeddings.scales.size());
     flat.resize(layers);
-    outer_.velocity.resize(layers);
+    message_.layers = bounds.of_layers(flat);
+    outer_.velocity.resize(message_.layers.size());
     message_.round = 1;
   }
 
@@ -142,8 +150,10 @@ class RoundMerge {
         add_answer(answer, update);
       }
     }
-    const bool overfits = message_.validates && !validate(pooled_metrics(metrics, rule_.objective),
-                                                          message_.metric.score(std::move(sample)));
+    const bool overfits =
+        message_.validates &&
+        !validate(pooled_metrics(metrics, rule_.objective),
+                  slice_.index == 0 ? message_.metric.score(std::move(sample)) : std::nullopt);
     if (overfits || !message_.trains() || !std::isfinite(update.training_loss)) {
       request_predictions();
       return;
@@ -241,6 +251,14 @@ class RoundMerge {
   }
 
   void finish() {
+    if (slice_.index > 0) {
+      next_.result.emplace();
+      return;
+    }
+    if (slice_.count > 1) {
+      const std::vector<char> whole = answer_of(0).whole_message;
+      message_ = decode_fields<RoundMessage<T>>({whole.data(), whole.size()});
+    }
     FitRecord record = {.spec = message_.spec, .best_epoch = outer_.best.best_epoch};
     for (std::size_t shard = 0; shard < answers_.size(); ++shard) {
       append_shard_rows(answer_of(shard).held_out, shard, answers_.size(), record.held_out);
@@ -254,6 +272,7 @@ class RoundMerge {
   }
 
   const TrainingConfig& rule_;
+  const Slice slice_;
   const std::span<const std::string_view> answers_;
   RoundState next_;
   RoundMessage<T> message_;
@@ -261,8 +280,12 @@ class RoundMerge {
   double total_weight_ = 0;
 };
 
+std::uint64_t typical_answer_bytes(const TrainingConfig& rule) {
+  return 3 * parameter_count(rule.topology) + member_spec(rule).embedding_size();
+}
+
 template <class T>
-class MlpInRounds final : public FitInRounds {
+class MlpInRounds final : public FitInRounds, private RoundSlicing {
  public:
   explicit MlpInRounds(TrainingConfig rule) : rule_(std::move(rule)) {}
 
@@ -280,28 +303,66 @@ class MlpInRounds final : public FitInRounds {
   [[nodiscard]] std::string run(const ShardOfFit& shard,
                                 std::string_view bytes,
                                 const FitControl& control) const override {
-    const auto message = decode_fields<RoundMessage<T>>(bytes);
-    const auto& samples =
-        std::get<SampleRows<T>>(static_cast<const Samples*>(shard.data.rows.get())->layout);
-    const TrainingConfig own = member_rule(rule_, message.spec.fold % rule_.members);
-    RoundAnswer<T> answer;
-    with_team(training_team_size(control.threads),
-              [&] { answer = run_shard_round(own, samples, message, control); });
+    RoundAnswer<T> answer = answer_to(decode_fields<RoundMessage<T>>(bytes), shard, control);
     return encode_fields(answer);
   }
 
   [[nodiscard]] RoundState merge(std::span<const Blob> state,
                                  std::span<const std::string_view> answers,
                                  double /*seconds*/) const override {
-    const FlushSubnormals flush;
-    return RoundMerge<T>(rule_, state, answers).run();
+    return merge(state, answers, Slice{});
   }
 
   [[nodiscard]] std::uint64_t answer_bytes_max() const override {
     return checkpoint_bytes_max(rule_) + sizeof(double) * 3 * kHeldOutValuesMax;
   }
 
+  [[nodiscard]] const RoundSlicing* slicing() const override { return this; }
+
  private:
+  [[nodiscard]] std::size_t state_blobs() const override { return kOuterState + 1; }
+
+  [[nodiscard]] std::uint64_t answer_bytes() const override { return typical_answer_bytes(rule_); }
+
+  [[nodiscard]] std::vector<std::string> run(const ShardOfFit& shard,
+                                             std::span<const std::string_view> messages,
+                                             const FitControl& control) const override {
+    RoundMessage<T> message = join_messages<T>(messages);
+    RoundAnswer<T> all = answer_to(message, shard, control);
+    std::vector<std::string> answers;
+    for (Slice slice = {0, static_cast<std::uint32_t>(messages.size())}; slice.index < slice.count;
+         ++slice.index) {
+      RoundAnswer<T> part = SliceBounds(rule_, slice).of_answer(all);
+      part.held_out = std::exchange(all.held_out, {});
+      if (message.predicted_values > 0 && shard.index == 0 && slice.index == 0) {
+        const std::string whole = encode_fields(message);
+        part.whole_message.assign(whole.begin(), whole.end());
+      }
+      answers.push_back(encode_fields(part));
+    }
+    return answers;
+  }
+
+  [[nodiscard]] RoundState merge(std::span<const Blob> state,
+                                 std::span<const std::string_view> answers,
+                                 Slice slice) const override {
+    const FlushSubnormals flush;
+    require_input(state.size() == state_blobs(), kMalformedRound);
+    return RoundMerge<T>(rule_, state, answers, slice).run();
+  }
+
+  [[nodiscard]] RoundAnswer<T> answer_to(const RoundMessage<T>& message,
+                                         const ShardOfFit& shard,
+                                         const FitControl& control) const {
+    const auto& samples =
+        std::get<SampleRows<T>>(static_cast<const Samples*>(shard.data.rows.get())->layout);
+    const TrainingConfig own = member_rule(rule_, message.spec.fold % rule_.members);
+    RoundAnswer<T> answer;
+    with_team(training_team_size(control.threads),
+              [&] { answer = run_shard_round(own, samples, message, control); });
+    return answer;
+  }
+
   const TrainingConfig rule_;
 };
 
@@ -320,9 +381,7 @@ RoundSchedule round_schedule(const TrainingConfig& rule,
   const std::uint64_t mean_rows =
       std::reduce(shard_rows.begin(), shard_rows.end()) / shard_rows.size();
   const auto rows = static_cast<double>(mean_rows);
-  const auto answer_bytes =
-      static_cast<double>(shard_rows.size() * (3 * parameter_count(rule.topology) +
-                                               member_spec(rule).embedding_size()));
+  const auto answer_bytes = static_cast<double>(shard_rows.size() * typical_answer_bytes(rule));
   const double worthwhile =
       fit_work(rule, mean_rows) /
       (kWorkPerTask + kWorkPerByte * answer_bytes + kWorkPerShuffledRow * rows);

@@ -77,6 +77,8 @@ struct RoundAnswer {
 
   FoldMetrics metrics{};
   HeldOut held_out{};
+  /// In the last round of a fit in slices, the whole message, for the slice that ends the fit.
+  std::vector<char> whole_message{};
 
   auto fields() {
     return std::tuple_cat(std::tie(weight,
@@ -92,7 +94,8 @@ struct RoundAnswer {
                                    held_out.rows,
                                    held_out.truth,
                                    held_out.weights,
-                                   held_out.outputs),
+                                   held_out.outputs,
+                                   whole_message),
                           optimizer.fields());
   }
 };

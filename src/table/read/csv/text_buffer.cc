@@ -35,11 +35,13 @@ void TextBuffer::skip(std::size_t bytes) {
   text_.erase(0, bytes);
 }
 
-Error TextBuffer::unfinished_row() const {
-  const bool is_quoted = count_line_endings(text_) > 0 && text_.find('"') != std::string::npos;
+Error TextBuffer::unfinished_row() const { return table::unfinished_row(name_, line_, text_); }
+
+Error unfinished_row(const std::string& name, std::uint64_t line, std::string_view text) {
+  const bool is_quoted = count_line_endings(text) > 0 && text.find('"') != std::string_view::npos;
   return invalid_input(fmt::format("{}: line {}{}",
-                                   name_,
-                                   line_,
+                                   name,
+                                   line,
                                    is_quoted
                                        ? " has an unclosed quote"
                                        : " is longer than 16 MiB; put each row on its own line"));

@@ -28,6 +28,11 @@ inline std::uint64_t count_line_endings(std::string_view text, std::uint64_t mos
   return count;
 }
 
+/// Returns the error for the row `text` of the file `name`, which has no terminator.
+[[nodiscard]] Error unfinished_row(const std::string& name,
+                                   std::uint64_t line,
+                                   std::string_view text);
+
 /// Buffers decoded text for the row parser. Reading throws Error for a NUL byte, and invalidates
 /// views of text().
 class TextBuffer {

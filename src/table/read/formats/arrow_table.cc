@@ -145,8 +145,7 @@ class ArrowTableBuilder {
 Table read_through_worker(ByteInput& input,
                           const ReadOptions& options,
                           const nlohmann::json& request,
-                          const std::stop_token& stop = {}) {
-  TableWorker reader(TableWorker::Library::kArrow, input.name(), stop);
+                          TableWorker& reader) {
   reader.start(request, input.as_file());
   const std::string header = reader.next().value_or("");
   check_nested_columns(ArrowChunk(header), options, input.name());
@@ -161,16 +160,20 @@ Table read_through_worker(ByteInput& input,
 }  // namespace
 
 Table read_arrow_table(ByteInput& input, const ReadOptions& options) {
-  return read_through_worker(input, options, {{"op", "read_arrow"}});
+  TableWorker reader(TableWorker::Library::kArrow, input.name());
+  return read_through_worker(input, options, {{"op", "read_arrow"}}, reader);
 }
 
-Table read_parquet_rows(ByteInput& input,
-                        const ReadOptions& options,
-                        std::uint64_t first,
-                        std::uint64_t count,
-                        const std::stop_token& stop) {
+Table ParquetRangeReader::read(ByteInput& input,
+                               const ReadOptions& options,
+                               std::uint64_t first,
+                               std::uint64_t count) {
+  if (worker_ == nullptr) {
+    worker_ = std::make_shared<TableWorker>(TableWorker::Library::kArrow, input.name(), stop_);
+  }
+  worker_->rename(input.name());
   return read_through_worker(
-      input, options, {{"op", "read_arrow"}, {"rows", {first, first + count}}}, stop);
+      input, options, {{"op", "read_arrow"}, {"rows", {first, first + count}}}, *worker_);
 }
 
 }  // namespace gradmill::table

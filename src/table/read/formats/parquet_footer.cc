@@ -2,14 +2,13 @@
 
 #include <algorithm>
 #include <cstring>
+#include <functional>
 #include <string>
 
 #include "base/error.h"
 
 namespace gradmill::table {
 namespace {
-
-constexpr std::string_view kParquetMagic = "PAR1";
 
 // The paths of fields in parquet.thrift, with one byte per field ID. List elements add a zero byte.
 constexpr std::uint64_t kFileRows = 0x03;
@@ -172,8 +171,17 @@ std::vector<ParquetRowGroup> parquet_row_groups(std::string_view footer) {
   return groups;
 }
 
-void concatenate_parquet(std::span<const std::string_view> files,
-                         const std::function<void(std::string_view)>& write) {
+ParquetBody ParquetBody::of(std::string_view file) {
+  require_valid_footer(file.size() > kParquetMagic.size() + kParquetTrailerBytes);
+  file.remove_prefix(kParquetMagic.size());
+  const std::uint64_t footer =
+      parquet_footer_bytes(file.substr(file.size() - kParquetTrailerBytes)).value_or(UINT64_MAX);
+  require_valid_footer(footer <= file.size());
+  return {file.substr(0, file.size() - footer),
+          file.substr(file.size() - footer, footer - kParquetTrailerBytes)};
+}
+
+std::string joined_parquet_footer(std::span<const std::pair<std::uint64_t, std::string>> parts) {
   std::string_view metadata;
   std::string groups;
   std::uint64_t group_count = 0;
@@ -190,20 +198,13 @@ void concatenate_parquet(std::span<const std::string_view> files,
     return path == kGroupOrdinal ? std::optional(compact_varint(2 * (group_count % 0x8000)))
                                  : std::nullopt;
   };
-  write(kParquetMagic);
-  for (std::string_view file : files) {
-    require_valid_footer(file.size() > kParquetMagic.size() + kParquetTrailerBytes);
-    file.remove_prefix(kParquetMagic.size());
-    const std::uint64_t footer =
-        parquet_footer_bytes(file.substr(file.size() - kParquetTrailerBytes)).value_or(UINT64_MAX);
-    require_valid_footer(footer <= file.size());
-    metadata = file.substr(file.size() - footer, footer - kParquetTrailerBytes);
+  for (const auto& [page_bytes, of_part] : parts) {
+    metadata = of_part;
     CompactWalker::walk(with_replaced_values(metadata, relocate),
                         [&](std::uint64_t path, std::uint64_t, std::string_view bytes) {
                           groups += path == kRowGroup ? bytes : "";
                         });
-    write(file.substr(0, file.size() - footer));
-    shift += file.size() - footer;
+    shift += page_bytes;
   }
   const std::string joined = with_replaced_values(metadata, [&](std::uint64_t path, std::uint64_t) {
     constexpr char kLongListOfStructs = '\xFC';
@@ -213,9 +214,8 @@ void concatenate_parquet(std::span<const std::string_view> files,
                                : std::nullopt;
   });
   const auto size = static_cast<std::uint32_t>(joined.size());
-  write(joined);
-  write({reinterpret_cast<const char*>(&size), sizeof size});
-  write(kParquetMagic);
+  return joined +
+         std::string(reinterpret_cast<const char*>(&size), sizeof size).append(kParquetMagic);
 }
 
 }  // namespace gradmill::table

@@ -2,9 +2,9 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <optional>
 #include <span>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -27,9 +27,21 @@ inline constexpr std::size_t kParquetTrailerBytes = 8;
 /// Parses an untrusted footer. Throws Error(kInvalidInput) if it is malformed.
 [[nodiscard]] std::vector<ParquetRowGroup> parquet_row_groups(std::string_view footer);
 
-/// Writes one file with the row groups of all `files`, which ParquetWriter must have written with
-/// the same columns. Throws Error(kInvalidInput) if one is malformed.
-void concatenate_parquet(std::span<const std::string_view> files,
-                         const std::function<void(std::string_view)>& write);
+/// A file without its footer, which is `metadata` and a trailer.
+struct ParquetBody {
+  std::string_view pages;  ///< Without the magic word that starts the file.
+  std::string_view metadata;
+
+  /// Throws Error(kInvalidInput) if the file is malformed.
+  [[nodiscard]] static ParquetBody of(std::string_view file);
+};
+
+inline constexpr std::string_view kParquetMagic = "PAR1";
+
+/// Returns the footer of a file that has the magic word and then the pages of several files, which
+/// ParquetWriter must have written with the same columns. `parts` has the size of each file's pages
+/// and its metadata. Throws Error(kInvalidInput) if that is malformed.
+[[nodiscard]] std::string joined_parquet_footer(
+    std::span<const std::pair<std::uint64_t, std::string>> parts);
 
 }  // namespace gradmill::table

@@ -20,6 +20,9 @@ class TableWorker {
   /// the other methods kill the process and throw Error(kCancelled).
   TableWorker(Library library, std::string name, std::stop_token stop = {});
 
+  /// Changes the prefix of messages.
+  void rename(std::string name) { name_ = std::move(name); }
+
   /// Begins the conversion that `request` describes. The worker keeps `file` open.
   void start(const nlohmann::json& request, const Descriptor& file);
   /// Returns the next chunk, which is untrusted, or nullopt at the end. Throws Error(kInvalidInput)

@@ -1,31 +1,12 @@
-// Loads XGBoost on its first call, because relocating it takes a third of the client's start-up
-// time, and most commands grow no trees.
-//
-// These stubs define every function that ml/trees/tree_grower.cc uses, so the linker drops the
-// library. Only the client's executable has them: servers need XGBoost's version when they start.
-#include <dlfcn.h>
-
+// The functions that ml/learners/trees/tree_grower.cc uses; see original.h.
 #include <xgboost/c_api.h>
 #include <xgboost/version_config.h>
 
+#include "client/delay_load/original.h"
+
 namespace {
 
-/// Returns XGBoost's function of this name, or null if the library cannot be loaded. Thread-safe.
-void* load_function(const char* name) {
-  // A wheel renames the library, so scripts/package makes it a direct dependency again.
-  if (void* const linked = ::dlsym(RTLD_NEXT, name)) {
-    return linked;
-  }
-  void* const library = ::dlopen(GRADMILL_XGBOOST_SONAME, RTLD_NOW | RTLD_LOCAL);
-  return library == nullptr ? nullptr : ::dlsym(library, name);
-}
-
-/// Returns the function that `stub` stands for, or null.
-template <auto stub>
-decltype(stub) original(const char* name) {
-  static void* const function = load_function(name);
-  return reinterpret_cast<decltype(stub)>(function);
-}
+using gradmill::delay_load::original;
 
 /// Calls the function that `stub` stands for, and returns its status, which is -1 on failure.
 template <auto stub>
@@ -38,8 +19,7 @@ int call_original(const char* name, auto... arguments) {
 
 const char* XGBGetLastError() {
   const auto function = original<XGBGetLastError>(__func__);
-  return function == nullptr ? "cannot load " GRADMILL_XGBOOST_SONAME "; install that library"
-                             : function();
+  return function == nullptr ? "cannot load " GRADMILL_SONAME "; install that library" : function();
 }
 
 void XGBoostVersion(int* major, int* minor, int* patch) {

@@ -1,21 +1,21 @@
-#include "blob/s3_transport.h"
+#include "blob/http_client.h"
 
 #include <unistd.h>
 
-#include <array>
 #include <exception>
 #include <new>
 #include <utility>
 
 #include <curl/curl.h>
-#include <openssl/evp.h>
 
 #include "base/error.h"
+#include "base/number.h"
+#include "base/stop.h"
 
 namespace gradmill::blob {
 namespace {
 
-constexpr std::size_t kIdleHandlesMax = 16;
+constexpr std::size_t kIdleHandlesMax = 32;
 constexpr std::size_t kXmlBytesMax = std::size_t{8} << 20U;
 constexpr long kTransferBufferBytes = 512L * 1024;
 // With bounded sizes, a minimum speed also bounds the duration of an attempt.
@@ -43,72 +43,40 @@ void set_option(CURL* handle, CURLoption option, Value value) {
   check_curl(curl_easy_setopt(handle, option, value));
 }
 
-bool has_body(const S3Request& request) {
+bool has_body(const HttpRequest& request) {
   return request.method == "PUT" || request.method == "POST";
 }
 
-std::string base64_md5(std::string_view data) {
-  std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
-  unsigned bytes = 0;
-  if (EVP_Digest(data.data(), data.size(), digest.data(), &bytes, EVP_md5(), nullptr) != 1) {
-    throw Error(ErrorCode::kFailed, "OpenSSL cannot compute MD5, which S3 uploads require");
-  }
-  std::array<unsigned char, EVP_MAX_MD_SIZE> text{};
-  const int length = EVP_EncodeBlock(text.data(), digest.data(), static_cast<int>(bytes));
-  return {text.begin(), text.begin() + length};
-}
-
-/// libcurl 7 signs the query as it is written, so it must be canonical: sorted, escaped, and with
-/// `=` after every name.
-std::string request_url(const S3Config& config, const S3Request& request) {
-  std::string url =
-      config.bucket_url + "/" + (request.key.empty() ? "" : config.prefix + request.key);
-  const char* separator = "?";
-  for (const auto& [name, value] : request.query) {
-    const std::unique_ptr<char, void (*)(void*)> escaped(
-        check_allocated(curl_easy_escape(nullptr, value.c_str(), 0)), curl_free);
-    url.append(std::exchange(separator, "&")).append(name).append("=").append(escaped.get());
-  }
-  return url;
-}
-
-HeaderList request_headers(const S3Config& config, const S3Request& request) {
-  // The signed Content-MD5 protects the body instead: not every service checks the SHA-256 header.
-  HeaderList headers(
-      check_allocated(curl_slist_append(nullptr, "x-amz-content-sha256: UNSIGNED-PAYLOAD")),
-      curl_slist_free_all);
-  const auto add = [&](const std::string& line) {
+HeaderList request_headers(const HttpRequest& request) {
+  // Waiting for "100 Continue" would add a round trip to each upload.
+  HeaderList headers(check_allocated(curl_slist_append(nullptr, "Expect:")), curl_slist_free_all);
+  for (const std::string& line : request.target.headers) {
     check_allocated(curl_slist_append(headers.get(), line.c_str()));
-  };
-  if (has_body(request)) {
-    add("Content-MD5: " + base64_md5(request.body));
-    add("Content-Type: application/octet-stream");
   }
-  if (!config.session_token.empty()) {
-    add("x-amz-security-token: " + config.session_token);
+  if (has_body(request)) {
+    check_allocated(curl_slist_append(headers.get(), "Content-Type: application/octet-stream"));
   }
   return headers;
 }
 
-void set_connection_options(CURL* handle, const S3Config& config) {
-  set_option(handle, CURLOPT_AWS_SIGV4, ("aws:amz:" + config.region + ":s3").c_str());
-  set_option(handle, CURLOPT_USERNAME, config.access_key_id.c_str());
-  set_option(handle, CURLOPT_PASSWORD, config.secret_access_key.c_str());
+void set_connection_options(CURL* handle, const std::string& ca_bundle, long stall_seconds) {
   static const std::string system_bundle = find_system_ca_bundle();
-  if (const std::string& bundle = config.ca_bundle.empty() ? system_bundle : config.ca_bundle;
-      !bundle.empty()) {
+  if (const std::string& bundle = ca_bundle.empty() ? system_bundle : ca_bundle; !bundle.empty()) {
     set_option(handle, CURLOPT_CAINFO, bundle.c_str());
   }
+  set_option(handle, CURLOPT_PROTOCOLS_STR, "http,https");
   set_option(handle, CURLOPT_USERAGENT, "gradmill/" GRADMILL_VERSION);
   set_option(handle, CURLOPT_NOSIGNAL, 1L);
-  set_option(handle, CURLOPT_CONNECTTIMEOUT, long{config.stall_timeout.count()});
-  set_option(handle, CURLOPT_LOW_SPEED_TIME, long{config.stall_timeout.count()});
+  set_option(handle, CURLOPT_CONNECTTIMEOUT, stall_seconds);
+  set_option(handle, CURLOPT_LOW_SPEED_TIME, stall_seconds);
   set_option(handle, CURLOPT_LOW_SPEED_LIMIT, kBytesPerSecondMin);
   set_option(handle, CURLOPT_BUFFERSIZE, kTransferBufferBytes);
   set_option(handle, CURLOPT_UPLOAD_BUFFERSIZE, kTransferBufferBytes);
 }
 
-void set_method_and_body(CURL* handle, const S3Request& request) {
+void set_request_options(CURL* handle, const HttpRequest& request) {
+  const std::string& url = request.target.url;
+  set_option(handle, CURLOPT_URL, url.c_str());
   set_option(handle, CURLOPT_CUSTOMREQUEST, request.method.c_str());
   if (request.method == "HEAD") {
     set_option(handle, CURLOPT_NOBODY, 1L);
@@ -117,28 +85,35 @@ void set_method_and_body(CURL* handle, const S3Request& request) {
     // A null pointer would make libcurl read standard input.
     set_option(handle, CURLOPT_POSTFIELDS, request.body.empty() ? "" : request.body.data());
   }
+  if (request.follows_redirects) {
+    set_option(handle, CURLOPT_FOLLOWLOCATION, 1L);
+    set_option(handle, CURLOPT_MAXREDIRS, 10L);
+    set_option(
+        handle, CURLOPT_REDIR_PROTOCOLS_STR, url.starts_with("https") ? "https" : "http,https");
+  }
 }
 
 /// Collects a response body, and aborts the transfer if it is longer than expected.
 struct BodySink {
   CURL* handle;
-  const S3Request& request;
+  const HttpRequest& request;
   std::string& body;
+  bool is_full = false;
   std::exception_ptr failure{};
-
-  [[nodiscard]] bool is_full() const {
-    return body.size() > kXmlBytesMax ||
-           (request.download != nullptr && request.download->size() > request.expected_bytes);
-  }
 
   void append(std::string_view bytes) {
     long status = 0;
     check_curl(curl_easy_getinfo(handle, CURLINFO_RESPONSE_CODE, &status));
-    if (request.download != nullptr && status == 200) {
-      request.download->append(bytes);
-    } else {
-      body.append(bytes);
-    }
+    is_full = request.sink && status / 100 == 2 ? !request.sink(bytes)
+                                                : body.append(bytes).size() > kXmlBytesMax;
+  }
+
+  static int poll(void* context,
+                  curl_off_t /*total*/,
+                  curl_off_t /*received*/,
+                  curl_off_t /*size*/,
+                  curl_off_t /*sent*/) noexcept {
+    return static_cast<BodySink*>(context)->request.stop.stop_requested() ? 1 : 0;
   }
 
   static std::size_t write(char* data,
@@ -151,23 +126,30 @@ struct BodySink {
     } catch (...) {
       sink.failure = std::current_exception();
     }
-    return sink.failure || sink.is_full() ? 0 : bytes;
+    return sink.failure || sink.is_full ? 0 : bytes;
   }
 };
 
-S3Response perform_transfer(CURL* handle, const S3Request& request) {
-  S3Response response;
-  if (request.download != nullptr) {
-    request.download->clear();  // An earlier attempt may have been interrupted.
-  }
+std::string response_header(CURL* handle, const char* name) {
+  curl_header* header = nullptr;
+  return curl_easy_header(handle, name, 0, CURLH_HEADER, -1, &header) == CURLHE_OK ? header->value
+                                                                                   : "";
+}
+
+HttpResponse perform_transfer(CURL* handle, const HttpRequest& request) {
+  HttpResponse response;
   BodySink sink{handle, request, response.body};
+  set_option(handle, CURLOPT_XFERINFOFUNCTION, &BodySink::poll);
+  set_option(handle, CURLOPT_XFERINFODATA, &sink);
+  set_option(handle, CURLOPT_NOPROGRESS, 0L);
   set_option(handle, CURLOPT_WRITEFUNCTION, &BodySink::write);
   set_option(handle, CURLOPT_WRITEDATA, &sink);
   const CURLcode code = curl_easy_perform(handle);
   if (sink.failure) {
     std::rethrow_exception(sink.failure);
   }
-  if (code != CURLE_OK && !sink.is_full()) {
+  throw_if_stopped(request.stop);
+  if (code != CURLE_OK && !sink.is_full) {
     response.transport_error = curl_easy_strerror(code);
     response.is_misconfigured = code == CURLE_URL_MALFORMAT || code == CURLE_UNSUPPORTED_PROTOCOL ||
                                 code == CURLE_PEER_FAILED_VERIFICATION ||
@@ -175,10 +157,10 @@ S3Response perform_transfer(CURL* handle, const S3Request& request) {
     return response;
   }
   check_curl(curl_easy_getinfo(handle, CURLINFO_RESPONSE_CODE, &response.status));
-  curl_header* etag = nullptr;
-  if (curl_easy_header(handle, "ETag", 0, CURLH_HEADER, -1, &etag) == CURLHE_OK) {
-    response.etag = etag->value;
-  }
+  response.etag = response_header(handle, "ETag");
+  response.region = response_header(handle, "x-amz-bucket-region");
+  response.content_bytes =
+      parse_integer<std::uint64_t>(response_header(handle, "Content-Length")).value_or(0);
   return response;
 }
 
@@ -195,19 +177,20 @@ std::string find_system_ca_bundle() {
   return "";
 }
 
-S3Response S3Transport::send(const S3Request& request) {
-  const HeaderList headers = request_headers(config_, request);
+HttpResponse HttpClient::send(const HttpRequest& request) {
   Handle handle = acquire_handle();
-  set_connection_options(handle.get(), config_);
-  set_option(handle.get(), CURLOPT_URL, request_url(config_, request).c_str());
+  const HeaderList headers = request_headers(request);
+  set_connection_options(handle.get(), ca_bundle_, stall_timeout_.count());
   set_option(handle.get(), CURLOPT_HTTPHEADER, headers.get());
-  set_method_and_body(handle.get(), request);
-  S3Response response = perform_transfer(handle.get(), request);
-  release_handle(std::move(handle));
+  set_request_options(handle.get(), request);
+  HttpResponse response = perform_transfer(handle.get(), request);
+  if (response.transport_error.empty()) {  // libcurl 7.88 cannot reuse it after a failed lookup.
+    release_handle(std::move(handle));
+  }
   return response;
 }
 
-S3Transport::Handle S3Transport::acquire_handle() {
+HttpClient::Handle HttpClient::acquire_handle() {
   static const CURLcode initialised = curl_global_init(CURL_GLOBAL_DEFAULT);
   check_curl(initialised);
   const std::lock_guard lock(mutex_);
@@ -219,7 +202,7 @@ S3Transport::Handle S3Transport::acquire_handle() {
   return handle;
 }
 
-void S3Transport::release_handle(Handle handle) {
+void HttpClient::release_handle(Handle handle) {
   curl_easy_reset(handle.get());
   const std::lock_guard lock(mutex_);
   if (idle_handles_.size() < kIdleHandlesMax) {

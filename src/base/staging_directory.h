@@ -1,0 +1,23 @@
+// A temporary directory for local copies of remote files.
+#pragma once
+
+#include <filesystem>
+
+namespace gradmill {
+
+/// A private directory in TMPDIR, which the destructor deletes with its contents.
+class StagingDirectory {
+ public:
+  /// Throws Error(kFailed) if the disk is full, and otherwise Error(kInvalidInput).
+  StagingDirectory();
+  StagingDirectory(const StagingDirectory&) = delete;
+  StagingDirectory& operator=(const StagingDirectory&) = delete;
+  ~StagingDirectory();
+
+  [[nodiscard]] const std::filesystem::path& path() const { return path_; }
+
+ private:
+  std::filesystem::path path_;
+};
+
+}  // namespace gradmill
