@@ -186,7 +186,7 @@ class AutoClassifier(ClassifierMixin, AutoEstimator):
         else:
             data.add_labels(name, [str(label) for label in values.tolist()])
 
-    def _task_options(self, targets: NDArray[Any]) -> dict[str, str]:
+    def _task_options(self, targets: NDArray[Any] | None) -> dict[str, str]:
         return class_options(targets, self.class_weight)
 
     def _set_model(self, model: _core.Model, targets: NDArray[Any] | None) -> None:
@@ -289,5 +289,5 @@ class AutoRegressor(MultiOutputMixin, RegressorMixin, AutoEstimator):
     def _add_target(self, data: _core.Dataset, name: str, values: NDArray[Any]) -> None:
         add_column(data, name, values)
 
-    def _task_options(self, targets: NDArray[Any]) -> dict[str, str]:
+    def _task_options(self, targets: NDArray[Any] | None) -> dict[str, str]:
         return {"task": "regression"}

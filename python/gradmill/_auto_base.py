@@ -23,7 +23,7 @@ from gradmill._items import is_item_list, read_items
 from gradmill._leaderboard import Leaderboard
 from gradmill._progress import progress_bar
 from gradmill._recipe import RECIPE_CONSTRAINTS, option_text, option_values
-from gradmill._tables import Table
+from gradmill._tables import Table, is_path
 from gradmill._threads import thread_count
 
 
@@ -67,7 +67,7 @@ class AutoEstimator(BaseEstimator, ABC):
         self,
         X: Any,
         y: Any,
-        sample_weight: ArrayLike | None = None,
+        sample_weight: ArrayLike | str | None = None,
         *,
         X_val: Any = None,
         y_val: Any = None,
@@ -80,14 +80,17 @@ class AutoEstimator(BaseEstimator, ABC):
             A NumPy array, a pandas or Polars frame, a list of dicts, or any table with
             `__arrow_c_stream__`.
             It may contain numbers, strings, dates and missing values.
-            It may also be a list of texts.
+            It may also be a list of texts, or the path of a table that need not fit in memory: a
+            file, a directory, an ``s3://`` or ``https://`` URL, or a cluster's ``store:NAME``.
         y : array-like of shape (n_samples,) or (n_samples, n_targets)
             The targets, without missing values. If a classifier has several targets, each must
-            have two classes.
+            have two classes. If `X` is a path, the name of their column, or a list of names.
         sample_weight : array-like of shape (n_samples,), default=None
-            Non-negative weights. Rows are sampled in proportion to them.
+            Non-negative weights. Rows are sampled in proportion to them. If `X` is a path, the name
+            of their column.
         X_val : array-like or table, default=None
-            Validation data for `metrics_`. By default, the metrics are cross-validated.
+            Validation data for `metrics_`. By default, the metrics are cross-validated. If `X` is a
+            path, so is this, and it includes its targets.
         y_val : array-like, default=None
             The targets of `X_val`.
 
@@ -104,6 +107,8 @@ class AutoEstimator(BaseEstimator, ABC):
         self._validate_params()
         if y is None:
             raise ValueError("fit requires y to be passed, but the target y is None")
+        if is_path(X):
+            return self._fit_files(X, y, sample_weight, X_val, y_val)
         if (X_val is None) != (y_val is None):
             raise ValueError("pass both X_val and y_val, or neither")
         table = self._read(X)
@@ -137,12 +142,40 @@ class AutoEstimator(BaseEstimator, ABC):
                 result = _core.train(data, options, thread_count(self.n_jobs), advance)
             else:
                 result = _cluster.train(self.cluster, data, options, advance)
+        return self._adopt(result, targets)
+
+    def _fit_files(self, X: Any, y: Any, sample_weight: Any, X_val: Any, y_val: Any) -> Self:
+        labels = [y] if isinstance(y, str) else y
+        if not isinstance(labels, list | tuple) or not all(isinstance(n, str) for n in labels):
+            raise ValueError("X is a path, so y must be the name of a column, or a list of names")
+        if not isinstance(sample_weight, str | None):
+            raise ValueError("X is a path, so sample_weight must be the name of a column")
+        if y_val is not None or not (X_val is None or is_path(X_val)):
+            raise ValueError("X is a path, so X_val must be a path that includes the targets")
+        options = _core.TrainOptions()
+        options.values = (
+            self._option_values(None, is_text_list=False)
+            | self._task_options(None)
+            | {"label": _core.join_list(labels)}
+            | ({"sample_weight": sample_weight} if sample_weight else {})
+        )
+        paths = os.fspath(X), os.fspath(X_val or "")
+        with progress_bar(type(self).__name__, self.verbose) as advance:
+            if self.cluster is None:
+                result = _core.train_on_files(*paths, options, thread_count(self.n_jobs), advance)
+            else:
+                result = _cluster.train_on_files(self.cluster, *paths, options, advance)
+        return self._adopt(result, None, stacklevel=4)
+
+    def _adopt(
+        self, result: _core.TrainResult, targets: NDArray[Any] | None, stacklevel: int = 3
+    ) -> Self:
         self._set_model(result.model, targets)
         self.leaderboard_ = Leaderboard(result.leaderboard)
         if self.verbose:
             print(self.leaderboard_, file=sys.stderr)
         self.notes_ = [in_python_terms(note) for note in result.notes]
-        warn_all(result.warnings)
+        warn_all(result.warnings, stacklevel=stacklevel)
         return self
 
     def permutation_importance(
@@ -257,8 +290,8 @@ class AutoEstimator(BaseEstimator, ABC):
         """Append one column of the targets."""
 
     @abstractmethod
-    def _task_options(self, targets: NDArray[Any]) -> dict[str, str]:
-        """Return the options that are specific to classification or regression."""
+    def _task_options(self, targets: NDArray[Any] | None) -> dict[str, str]:
+        """Return the options of classification or regression. `targets` is None for a path."""
 
     @abstractmethod
     def _arrange_outputs(self, outputs: NDArray[np.float64]) -> NDArray[Any]:
@@ -274,15 +307,18 @@ class AutoEstimator(BaseEstimator, ABC):
             self._add_target(data, name if table.names else "", values)
         return data
 
-    def _option_values(self, table: Table, is_text_list: bool) -> dict[str, str]:
+    def _option_values(self, table: Table | None, is_text_list: bool) -> dict[str, str]:
         parameters = self.get_params(deep=False)
         parameters["ignored_features"] = _select_columns(self.ignored_features, table) or None
         for name in ("group_column", "time_column"):
             if parameters.get(name) is not None:
                 [parameters[name]] = _select_columns([parameters[name]], table)
         values = option_values(parameters)
-        is_one_text = is_text_list or (self.backbone is not None and table.shape[1] == 1)
-        types = dict.fromkeys(_select_columns(table.categorical, table), "category")
+        is_one_column = table is not None and table.shape[1] == 1
+        is_one_text = is_text_list or (self.backbone is not None and is_one_column)
+        types = dict.fromkeys(
+            _select_columns(table.categorical if table else None, table), "category"
+        )
         for kind, selection in (
             ("category", self.categorical_features),
             ("number", self.numeric_features),
@@ -362,7 +398,9 @@ class AutoEstimator(BaseEstimator, ABC):
     def _predict(self, X: Any) -> _core.PredictionResult:
         check_is_fitted(self)
         threads = thread_count(self.n_jobs)
-        if self._model.backbone and is_item_list(X):
+        if is_path(X):
+            result = self._model.predict(self._model.read(os.fspath(X), ""), threads)
+        elif self._model.backbone and is_item_list(X):
             result = self._model.predict_items(read_items(X, self._model.input), threads)
         else:
             table = self._read_input(X)
@@ -387,8 +425,13 @@ def _target_names(y: Any, count: int, table: Table) -> list[str]:
     return names
 
 
-def _select_columns(selection: Sequence[str | int] | None, table: Table) -> list[str]:
+def _select_columns(selection: Sequence[str | int] | None, table: Table | None) -> list[str]:
     """Convert names and zero-based indices to the engine's column names."""
+    if table is None:
+        given = [] if selection is None else list(selection)
+        if not all(isinstance(column, str) for column in given):
+            raise ValueError("X is a path, so columns must be given by name")
+        return [str(column) for column in given]
     names = table.names or [str(position + 1) for position in range(table.shape[1])]
     selected = []
     for column in () if selection is None else selection:

@@ -263,10 +263,11 @@ class Client(BaseClient):
         reference : str
             The model version.
         data : str or path-like
-            A table, a text file, or a folder of tables or images; also as "store:NAME" or
-            "store:PREFIX/".
+            A table, a text file, or a folder of tables or images; also as "store:NAME",
+            "store:PREFIX/" or a URL. The nodes read a table at an ``s3://`` URL in place.
         output : str
             "store:NAME", where NAME ends in .csv or .parquet, or in .npy for images and texts.
+            Or an empty prefix, "s3://BUCKET/PREFIX/", which gets parts and then _SUCCESS.
         keep : sequence of str, default=()
             The input columns to copy to the output, besides identifiers.
         labelled : bool, default=False
@@ -302,14 +303,14 @@ class Client(BaseClient):
     ) -> Evaluation:
         """Download model versions, and pass them to `gradmill.evaluate` with its `options`.
 
-        `X` may also be a stored table, "store:NAME", or a stored folder, "store:PREFIX/".
+        `X` may also be a stored table, "store:NAME", a stored folder, "store:PREFIX/", or a URL.
         """
         from gradmill._evaluation import Evaluation, evaluate
 
         names = [references] if isinstance(references, str) else references
         versions = ["{model}@{version}".format_map(self.model(name)) for name in names]
         models = {version: self.load_model(version) for version in versions}
-        if not (isinstance(X, str) and X.startswith("store:")):
+        if not (isinstance(X, str) and X.startswith(("store:", "s3://"))):
             return evaluate(models, X, y, **options)
         with tempfile.TemporaryDirectory() as directory:
             copy = Path(self._handle().download_data(X, directory))

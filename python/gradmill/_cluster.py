@@ -67,6 +67,17 @@ def train(
     return _handle_of(cluster).train(data, options, on_progress or _ignore)
 
 
+def train_on_files(
+    cluster: str | BaseClient,
+    path: str,
+    validation: str,
+    options: _core.TrainOptions,
+    on_progress: Progress,
+) -> _core.TrainResult:
+    """Run the default recipe on the table at `path`."""
+    return _handle_of(cluster).train_on_files(path, validation, options, on_progress or _ignore)
+
+
 def train_images(
     cluster: str | BaseClient,
     images: list[_core.InputItem],

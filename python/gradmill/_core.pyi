@@ -160,6 +160,8 @@ class Model:
     @staticmethod
     def import_pretrained(arg: str, /) -> Model: ...
 
+    def read(self, arg0: str, arg1: str, /) -> Dataset: ...
+
     def save(self, arg: str, /) -> None: ...
 
     def __getstate__(self) -> bytes: ...
@@ -394,6 +396,8 @@ class TrainResult:
 
 def train(data: Dataset, options: TrainOptions, threads: int, on_progress: Callable[[JobProgress], None] | None) -> TrainResult:
     """Train a model in this process, leaving `data` empty."""
+
+def train_on_files(path: str, validation: str, options: TrainOptions, threads: int, on_progress: Callable[[JobProgress], None] | None) -> TrainResult: ...
 
 def train_images(images: Sequence[InputItem], options: TrainOptions, threads: int, on_progress: Callable[[JobProgress], None] | None) -> TrainResult: ...
 
@@ -689,6 +693,8 @@ class Client:
 
     def train(self, arg0: Dataset, arg1: TrainOptions, arg2: Callable[[JobProgress], None], /) -> TrainResult:
         """Trains a model, and leaves the data set empty."""
+
+    def train_on_files(self, arg0: str, arg1: str, arg2: TrainOptions, arg3: Callable[[JobProgress], None], /) -> TrainResult: ...
 
     def train_images(self, arg0: Sequence[InputItem], arg1: TrainOptions, arg2: Callable[[JobProgress], None], /) -> TrainResult: ...
 

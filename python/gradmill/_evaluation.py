@@ -19,6 +19,7 @@ from gradmill._item_model import ItemModel
 from gradmill._items import read_items
 from gradmill._loading import LoadedModel, load
 from gradmill._recipe import engine_seed
+from gradmill._tables import is_path
 from gradmill._threads import thread_count
 
 ModelOrPath = LoadedModel | str | os.PathLike[str]
@@ -68,7 +69,8 @@ def evaluate(
     models : fitted model or path, or a list or dict of them
         The others are compared with the first. A dict names them.
     X : table, list of images or texts, or path
-        Data that no model was trained on. A path is a table, or a folder of class folders.
+        Data that no model was trained on. A path is a table, or a folder of class folders, and
+        may be an ``s3://`` or ``https://`` URL.
     y : array-like of shape (n_samples,) or (n_samples, n_targets), default=None
         The targets, unless `X` includes them.
     by : str or array-like of shape (n_samples,), default=None
@@ -105,30 +107,27 @@ def evaluate(
     return result
 
 
-def _is_path(value: Any) -> bool:
-    return isinstance(value, (str, os.PathLike))
-
-
 def _named(models: Any) -> list[tuple[str, Any]]:
     if isinstance(models, Mapping):
         return [(str(name), model) for name, model in models.items()]
-    listed = models if isinstance(models, Sequence) and not _is_path(models) else [models]
+    listed = models if isinstance(models, Sequence) and not is_path(models) else [models]
     return [
-        (os.fspath(model) if _is_path(model) else f"model {n}", model)
+        (os.fspath(model) if is_path(model) else f"model {n}", model)
         for n, model in enumerate(listed, start=1)
     ]
 
 
 def _input(name: str, model: Any, X: Any, y: Any) -> _core.EvaluationInput:
-    model = load(model) if _is_path(model) else model
+    model = load(model) if is_path(model) else model
     if not isinstance(model, (AutoEstimator, ItemModel)):
         raise TypeError(f"cannot evaluate a {type(model).__name__}; use sklearn.metrics")
     fitted = model._fitted_model()
     given = _core.EvaluationInput(name, fitted)
-    if _is_path(X):
+    if is_path(X):
         if y is not None:
             raise ValueError("y must be None if X is a path, because the data includes its labels")
-        os.stat(X)  # Raises the OSError that Python users expect.
+        if "://" not in os.fspath(X):
+            os.stat(X)  # Raises the OSError that Python users expect.
         given.path = os.fspath(X)
     elif isinstance(model, AutoEstimator):
         given.data = model._read_input(X).to_dataset()

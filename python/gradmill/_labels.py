@@ -37,12 +37,14 @@ def check_label_columns(matrix: NDArray[Any]) -> NDArray[Any]:
 
 
 def class_options(
-    targets: NDArray[Any], weights: Mapping[Any, float] | str | None
+    targets: NDArray[Any] | None, weights: Mapping[Any, float] | str | None
 ) -> dict[str, str]:
     """Return the options that select classification and key `class_weight` by the labels' text."""
     values = {"task": "classification"}
-    classes = {label: str(label) for label in set(targets.ravel().tolist())}
-    if len(classes) == 1:
+    known = weights if isinstance(weights, Mapping) else ()  # A file's labels are unknown here.
+    labels = known if targets is None else targets.ravel().tolist()
+    classes = {label: str(label) for label in set(labels)}
+    if targets is not None and len(classes) == 1:
         raise ValueError("y has only one class; a classifier needs at least two")
     if isinstance(weights, Mapping):
         # A cross-validation fold may lack a class, so surplus labels alone are not an error.

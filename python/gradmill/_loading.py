@@ -33,7 +33,8 @@ def load(path: str | os.PathLike[str]) -> LoadedModel:
     ValueError
         If the file is not a valid model.
     """
-    os.stat(path)  # Raises the OSError that Python users expect.
+    if "://" not in os.fspath(path):
+        os.stat(path)  # Raises the OSError that Python users expect.
     return from_model(_core.Model.load(os.fspath(path)))
 
 

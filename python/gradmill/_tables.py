@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import sys
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
@@ -18,6 +19,11 @@ from gradmill._columns import EXACT_INTEGER_LIMIT, Column, add_column, has_long_
 _ARROW_NUMBERS = {nanoarrow.Type.FLOAT, nanoarrow.Type.DOUBLE} | {
     nanoarrow.Type[f"{kind}{bits}"] for kind in ("INT", "UINT") for bits in (8, 16, 32, 64)
 }
+
+
+def is_path(value: Any) -> bool:
+    """Return whether an argument names a file, a directory or a URL."""
+    return isinstance(value, str | os.PathLike)
 
 
 @dataclass

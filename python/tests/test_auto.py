@@ -83,6 +83,18 @@ def test_labels_survive_training_and_saving(classes, tmp_path):
         )
 
 
+def test_a_path_trains_the_model_of_its_frame(tmp_path):
+    frame = pd.DataFrame({"a": np.arange(60) / 7, "id": range(60), "kind": ["x", "y", "y"] * 20})
+    frame.to_csv(path := tmp_path / "table.csv", index=False, float_format="%.17g")
+    options = {"hidden_layer_sizes": (4,), "epochs": 2, "ignored_features": ["id"]}
+    model = AutoClassifier(**options).fit(path, "kind")
+    expected = AutoClassifier(**options).fit(frame[["a", "id"]], frame["kind"])
+    assert model.parameters_sha256_ == expected.parameters_sha256_
+    np.testing.assert_array_equal(model.predict_proba(path), expected.predict_proba(frame))
+    with pytest.raises(ValueError, match="the name of a column"):
+        model.fit(path, frame["kind"])
+
+
 def test_sample_weights_are_not_an_input_of_the_model(tmp_path):
     wide = np.column_stack([np.zeros(len(X)), X])  # The constant column is ignored.
     classifier().fit(wide, y, sample_weight=y != 2).save(tmp_path / "model.safetensors")
