@@ -2,6 +2,7 @@
 import { render } from "preact";
 import { useContext, useEffect, useState } from "preact/hooks";
 import { api, unwrap } from "./api/client";
+import { isInBucket } from "./api/files";
 import { connect } from "./api/events";
 import { Session, useAction, useQuery } from "./api/hooks";
 import { ComparePage } from "./pages/compare";
@@ -35,7 +36,7 @@ function Page({ part, ids }: { part: string; ids: string[] }) {
   if (part === "files") return id && !id.endsWith("/") ? <FilePage name={id} /> : <FilesPage folder={id ?? ""} />;
   if (part === "nodes") return <NodesPage />;
   if (part === "users") return <UsersPage />;
-  if (id?.endsWith("/")) return <TrainImagesPage id={id} />;
+  if (id?.endsWith("/") && !isInBucket(id)) return <TrainImagesPage id={id} />;
   return id ? <TrainPage id={id} /> : <UploadPage />;
 }
 

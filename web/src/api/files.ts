@@ -43,3 +43,5 @@ export async function listFiles(query: {
   }
   return { files, folders, next_cursor: cursor };
 }
+
+export const isInBucket = (path: string) => path.startsWith("s3://");

@@ -1,6 +1,7 @@
 // The job details page: progress, result, timeline and log.
 import { useEffect, useState } from "preact/hooks";
 import { api, unwrap, jobParams, modelParams, type Api } from "../api/client";
+import { isInBucket } from "../api/files";
 import { useAction, useQuery, useMayOperate } from "../api/hooks";
 import { followJob, hasFits } from "../api/runs";
 import { loadSpecification } from "../api/specification";
@@ -226,7 +227,7 @@ function Output({ job }: Props) {
       {job.warnings.map((text) => (
         <Warning text={text} />
       ))}
-      {mayOperate && plan && job.state === "succeeded" && (
+      {mayOperate && plan && job.state === "succeeded" && !isInBucket(output ?? "") && (
         <div class="row">
           <a class="button main" download href={jobUrl(job, hasTable ? "table" : "output")}>
             Download predictions
@@ -248,7 +249,7 @@ function Output({ job }: Props) {
       {showsItems ? (
         <JobItems key={`${misclassified}`} job={job.job_id} misclassified={misclassified} />
       ) : (
-        plan && <Rows job={job} />
+        plan && !plan.source && <Rows job={job} />
       )}
     </Card>
   );

@@ -159,6 +159,9 @@ export function NodesPage() {
                 {node.name || node.node}
                 {node.name && <small>{node.node}</small>}
                 {node.runtime && <small title={node.runtime}>runs pretrained models</small>}
+                {node.relay_reason && (
+                  <small class="warning">the coordinator relays its data: {node.relay_reason}</small>
+                )}
                 {node.sandbox_missing.length > 0 && (
                   <small class="warning">incomplete sandbox: no {node.sandbox_missing.join(" or ")}</small>
                 )}

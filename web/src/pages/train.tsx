@@ -1,6 +1,7 @@
 // The second step of training: review the inferred schema, adjust it and start the job.
 import { useMemo, useRef } from "preact/hooks";
 import { api, unwrap, type Api, type Training } from "../api/client";
+import { isInBucket } from "../api/files";
 import { useAction, useQuery } from "../api/hooks";
 import { checkExtras, usePreparation } from "../api/preparations";
 import { saveStored, useStoredState } from "../api/storage";
@@ -208,7 +209,7 @@ function Validation({
   );
 }
 
-/** `id` is a stored file, as store:NAME@VERSION. */
+/** `id` is a stored file, as store:NAME@VERSION, or an s3:// URL. */
 export function TrainPage({ id }: { id: string }) {
   const [overrides, setOverrides] = useStoredState<ColumnOptions>(`columns ${id}`, {});
   const [options, setOptions] = useStoredState<Training>(`training options ${id}`, {});
@@ -234,7 +235,9 @@ export function TrainPage({ id }: { id: string }) {
   if (!data)
     return (
       <>
-        <Title text={error ? "Train a model" : "Reading the table…"} />
+        <Title text={error ? "Train a model" : "Reading the table…"}>
+          {error && <a href={link("train")}>Choose another table</a>}
+        </Title>
         <ErrorMessage error={error} />
         {error && <FileFormatOptions values={overrides} onChange={setOverrides} />}
       </>
@@ -273,8 +276,8 @@ export function TrainPage({ id }: { id: string }) {
   };
   return (
     <>
-      <Title text={`${file.name}, version ${file.data_id.split("@").at(-1)}`}>
-        <a href={link("files", file.name)}>All versions</a>
+      <Title text={isInBucket(id) ? id : `${file.name}, version ${file.data_id.split("@").at(-1)}`}>
+        {!isInBucket(id) && <a href={link("files", file.name)}>All versions</a>}
         <a href={link("train")}>Choose another table</a>
       </Title>
       <Card

@@ -6,7 +6,7 @@ import { useAction, usePages } from "../api/hooks";
 import { filesBelow, imageSetOf, isIdxName, isImageName, uploadImageSet, type ChosenFile } from "../api/image_sets";
 import { checkExtras } from "../api/preparations";
 import { loadStored, saveStored } from "../api/storage";
-import { Card, FileButton, FilesButton, Pager, Table, Title, ErrorMessage, Warning } from "../parts/basics";
+import { Card, FileButton, FilesButton, Form, Pager, Table, Title, ErrorMessage, Warning } from "../parts/basics";
 import { bytes, date, link } from "../text";
 
 type Source = Api["FileInfo"] & { isImageSet?: boolean };
@@ -141,6 +141,13 @@ export function UploadPage() {
         </p>
       </div>
       <ErrorMessage error={error} />
+      <Form onSubmit={({ url }) => (location.hash = link("train", url.trim()))}>
+        <label>
+          Or a table in a bucket
+          <input name="url" required pattern=" *s3://.+" placeholder="s3://BUCKET/PREFIX/" />
+        </label>
+        <button>Open</button>
+      </Form>
       {held && (
         <Card
           title="No images were uploaded yet"

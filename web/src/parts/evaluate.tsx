@@ -1,7 +1,7 @@
 // Evaluates a model version on labelled data, optionally beside other versions.
 import { useState } from "preact/hooks";
 import { api, modelParams, unwrap, type Api } from "../api/client";
-import { listFiles, putFile, saveAs, storeReference } from "../api/files";
+import { isInBucket, listFiles, putFile, saveAs, storeReference } from "../api/files";
 import { useAction, useQuery } from "../api/hooks";
 import { uploadImagesToPredict, type ChosenFile } from "../api/image_sets";
 import { Card, ErrorMessage, FileButton, FilesButton, Form } from "./basics";
@@ -23,7 +23,7 @@ export function Evaluate({ model }: { model: Api["ModelDetails"] }) {
   const { act, busy, error } = useAction();
   const [data, setData] = useState("");
   const [done, setDone] = useState<{ body: Request; result: Api["Evaluation"] }>();
-  const prefix = data.replace(/^store:/, "").replace(/[^/]*$/, "");
+  const prefix = isInBucket(data) ? "" : data.replace(/^store:/, "").replace(/[^/]*$/, "");
   const { data: stored } = useQuery(() => listFiles({ prefix, folders: true, cursor: "", limit: 100 }), [prefix]);
   const { data: versions } = useQuery(
     () => unwrap(api.GET("/api/v1/models/{model}/versions", modelParams(model.model))),
@@ -55,7 +55,13 @@ export function Evaluate({ model }: { model: Api["ModelDetails"] }) {
           )}
           <label>
             Stored data
-            <input required list="stored-data" value={data} onInput={(event) => setData(event.currentTarget.value)} />
+            <input
+              required
+              placeholder="a stored file, or s3://…"
+              list="stored-data"
+              value={data}
+              onInput={(event) => setData(event.currentTarget.value)}
+            />
           </label>
           <label>
             Compare with

@@ -6,7 +6,7 @@ import { useAction, useMayOperate } from "../api/hooks";
 import { uploadImagesToPredict, type ChosenFile } from "../api/image_sets";
 import { saveStored } from "../api/storage";
 import { link } from "../text";
-import { ErrorMessage, FileButton, FilesButton, Warning } from "./basics";
+import { ErrorMessage, FileButton, FilesButton, Form, Warning } from "./basics";
 
 type Props = { version: string };
 
@@ -14,8 +14,8 @@ type Props = { version: string };
 export function PredictAsJob({ version, images }: Props & { images?: boolean }) {
   const { act, busy, error } = useAction();
   const [share, setShare] = useState(0);
-  const submit = async (data_id: string, warnings: string[] = []) => {
-    const job = await unwrap(api.POST("/api/v1/jobs:predict", { body: { model: version, data_id } }));
+  const submit = async (data_id: string, warnings: string[] = [], output?: string) => {
+    const job = await unwrap(api.POST("/api/v1/jobs:predict", { body: { model: version, data_id, output } }));
     saveStored(`warnings of ${job.job_id}`, [...warnings, ...job.warnings, ...job.notes]);
     location.hash = link("jobs", job.job_id);
   };
@@ -48,6 +48,22 @@ export function PredictAsJob({ version, images }: Props & { images?: boolean }) 
               : "Starting the job…"}
         </span>
       </div>
+      {!images && (
+        <details>
+          <summary>Predict a table in a bucket</summary>
+          <Form onSubmit={({ table, output }) => act(() => submit(table, [], output))}>
+            <label>
+              Table in the bucket
+              <input name="table" required pattern="s3://.+" placeholder="s3://BUCKET/PREFIX/" />
+            </label>
+            <label>
+              Empty prefix for the output
+              <input name="output" required pattern="s3://.+" placeholder="s3://BUCKET/PREFIX/" />
+            </label>
+            <button disabled={busy}>Start the job</button>
+          </Form>
+        </details>
+      )}
       <ErrorMessage error={error} />
     </>
   );

@@ -28,7 +28,7 @@ export function usePromotion(takesImages: boolean) {
       unwrap(
         api.POST("/api/v1/models/{reference}:promote", {
           params: { path: { reference } },
-          body: { force, validation_id: data && data.replace(/^(store:)?/, "store:") },
+          body: { force, validation_id: data && data.replace(/^(?!store:|s3:\/\/)/, "store:") },
         }),
       ),
     );
