@@ -97,14 +97,15 @@ class Deployment(ServerGroup):
             self.leader()
         return self.coordinators
 
-    def add_node(self, task_delay="40ms", slots=2, options=(), wait=True):
+    def add_node(self, task_delay="40ms", slots=2, options=(), wait=True, **variables):
         """The delay makes jobs last without using the CPU. Without `wait`, call wait_for_nodes() afterwards."""
         port = self.reserve_port()
         load = [1, "--load-delay", task_delay] if task_delay else [0]
         self.nodes.append(self.add_server(
             f"node-{len(self.nodes)}", port,
             [self.programs / "compute_node", port, *load, "--slots", slots, "--join", self.addresses, *options],
-            (lambda server: "joined" in server.log()) if wait else is_listening))
+            (lambda server: "joined" in server.log()) if wait else is_listening,
+            env={**{name: value for name, value in os.environ.items() if not name.startswith("AWS_")}, **variables}))
         self.nodes[-1].start()
 
     def wait_for_nodes(self):

@@ -37,10 +37,10 @@ def run(command, **options):
     return done.stdout
 
 
-def http_request(port, path, method="GET", body=None):
+def http_request(port, path, method="GET", body=None, host=HOST):
     """Returns the status and body of a response. The status is 0 if the server did not respond."""
     try:
-        with contextlib.closing(http.client.HTTPConnection(HOST, port, timeout=10)) as connection:
+        with contextlib.closing(http.client.HTTPConnection(host, port, timeout=10)) as connection:
             connection.request(method, path, body)
             response = connection.getresponse()
             return response.status, response.read()

@@ -62,15 +62,15 @@ class SeaweedFS(ServerGroup):
     bucket = "gradmill"
     url = f"s3://{bucket}"
 
-    def __init__(self, replicated=False, database=None):
+    def __init__(self, replicated=False, database=None, gateway_host=HOST):
         """`replicated` keeps four copies on five volume servers instead of one copy on one.
 
         The filer's index is not replicated with the volumes. It is kept in `database`, a running
-        PostgreSQL, or else in a directory.
+        PostgreSQL, or else in a directory. The S3 gateway listens on `gateway_host`.
         """
         super().__init__()
         self.copies, self._volume_server_count = (4, 5) if replicated else (1, 1)
-        self._database = database
+        self._database, self._gateway_host = database, gateway_host
 
     def _launch(self):
         self._weed = find_weed()
@@ -116,15 +116,15 @@ class SeaweedFS(ServerGroup):
     def _add_gateway(self):
         port, self.filer_port = self._reserve_port_pair(), self._reserve_port_pair()
         key, secret = secrets.token_hex(8), secrets.token_hex(16)
-        self.environment = {"AWS_ENDPOINT_URL": f"http://{HOST}:{port}", "AWS_REGION": "us-east-1",
+        self.environment = {"AWS_ENDPOINT_URL": f"http://{self._gateway_host}:{port}", "AWS_REGION": "us-east-1",
                             "AWS_ACCESS_KEY_ID": key, "AWS_SECRET_ACCESS_KEY": secret,
                             "AWS_ENDPOINT_URL_S3": "", "AWS_SESSION_TOKEN": ""}  # Override the user's own.
         gateway = self.add_server(
             "seaweedfs-s3", port,
             [*self._command("filer", self.filer_port), f"-master={self.master.address}",
-             "-localSocket=filer.sock", "-s3", f"-s3.ip.bind={HOST}", f"-s3.port={port}",
+             "-localSocket=filer.sock", "-s3", f"-s3.ip.bind={self._gateway_host}", f"-s3.port={port}",
              "-s3.port.iceberg=0", "-s3.localSocket=s3.sock", "-s3.config=s3.json"],
-            lambda _: http_request(port, "/status")[0] == 200,
+            lambda _: http_request(port, "/status", host=self._gateway_host)[0] == 200,
             env={name: value for name, value in os.environ.items() if not name.startswith("AWS_")})
         identity = {"name": "gradmill", "actions": ["Read", "Write", "List"],
                     "credentials": [{"accessKey": key, "secretKey": secret}]}
