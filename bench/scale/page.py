@@ -58,26 +58,29 @@ def _strategies(part: Record) -> Iterator[str]:
         for name, runs in part["tables"].items()))
 
 
-def _replays(runs: list[Record]) -> str:
-    def cells(run: Record) -> list[str]:
-        slot_seconds = run["nodes"] * run["seconds"]
-        has_baseline = run["link_seconds_per_byte"] == runs[0]["link_seconds_per_byte"]  # One node on the same links.
-        return [str(run["nodes"]), f"{8e-9 / run['link_seconds_per_byte']:g}", number(run["seconds"]),
-                f"{runs[0]['seconds'] / run['seconds']:.2f}" if has_baseline else "", number(run["preparation_seconds"]),
+def _replays(series: Mapping[str, list[Record]]) -> str:
+    def cells(name: str, run: Record, baseline: Record) -> list[str]:
+        slot_seconds = run["nodes"] * run["slots"] * run["seconds"]
+        return [name, f"{run['nodes']} × {run['slots']}", number(run["seconds"]), f"{baseline['seconds'] / run['seconds']:.1f}",
+                number(run["preparation_seconds"]),
                 *(f"{run[key] / slot_seconds:.0%}" for key in ("compute_seconds", "transfer_seconds")),
-                number(run["coordinator_seconds"]),
-                *(number(run[key] / 1e6) for key in ("sent_bytes", "shard_bytes", "received_bytes"))]
+                number(run["bytes"] / 1e6), f"{run['coordinator_bytes'] / run['bytes']:.1%}", f"{run['shard_copies']:.1f}"]
 
-    return markdown(("Simulated nodes", "Gbit/s", "Seconds", "Speed-up", "Before fitting, s", "Slots computing",
-                     "Slots transferring", "Coordinator, CPU s", "MB sent", "Shards, MB sent", "MB received"),
-                    map(cells, runs))
+    return markdown(("Store and links", "Nodes × slots", "Seconds", "Speed-up", "Before fitting, s", "Slots computing",
+                     "Slots transferring", "MB", "Through the coordinator", "Transfers per shard"),
+                    (cells(name, run, runs[0]) for name, runs in series.items() for run in runs))
+
+
+def _verdict(real: Sequence[Record], replayed: Sequence[Record]) -> str:
+    error = max(abs(model["seconds"] / run["seconds"] - 1) for run, model in zip(real, replayed))
+    return (f"The replay gives the same weights as the real runs, and its times differ by up to {error:.0%}."
+            + (" **The real runs do not confirm the simulated times.**" if error > REPLAY_TOLERANCE else ""))
 
 
 def _cluster(part: Record) -> Iterator[str]:
     for strategy, runs in part["strategies"].items():
         yield f"## {part['rows']:,} stored clicks with `--strategy {strategy}`"
         rows = [_row("Seconds from submission to model: one node over two", *(run["seconds"] for run in runs["real"]))]
-        errors = []
         for name, real, replayed in zip(("One node", "Two nodes"), runs["real"], runs["replayed"]):
             coordinator = real["cpu_seconds"]["coordinator"]
             rows += [_row(f"{name}: CPU s outside the nodes over all",
@@ -86,18 +89,40 @@ def _cluster(part: Record) -> Iterator[str]:
                      _row(f"{name}: replayed seconds over real", replayed["seconds"], real["seconds"]),
                      _row(f"{name}: coordinator's replayed CPU s over real",
                           replayed["coordinator_seconds"], coordinator)]
-            errors.append(abs(replayed["seconds"] / real["seconds"] - 1))
         yield markdown(HEADINGS, rows)
-        yield (f"The replay gives the same weights as the real runs, and its times differ by up to {max(errors):.0%}."
-               + (" **The real runs do not confirm the simulated times.**" if max(errors) > REPLAY_TOLERANCE else ""))
-        yield _replays(runs["simulated"])
+        yield _verdict(runs["real"], runs["replayed"])
 
 
 def _simulation(part: Record) -> Iterator[str]:
     for name, runs in part["tables"].items():
         yield f"## {part['rows']:,} stored rows of {name} in rounds, simulated"
-        yield _replays([*runs["simulated"], runs["faster_link"]])
+        yield "Each speed-up is over one slot with the same kind of store and the same links."
+        yield _replays(runs["series"])
         yield f"The tasks really ran, and their model has a test loss of {number(runs['loss'])}."
+
+
+def _links(part: Record) -> Iterator[str]:
+    yield f"## Real nodes on links of {part['link_bits'] / 1e6:g} Mbit/s"
+    yield (f"{part['rows']:,} stored clicks in rounds. The coordinator and each node have a network namespace with such a "
+           "link. The store is a SeaweedFS whose link has no limit.")
+    yield markdown(("Nodes", "Seconds", "Speed-up", "CPU s", "MB", "Replayed seconds", "Replayed MB"), (
+        [str(run["nodes"]), number(run["seconds"]), f"{part['real'][0]['seconds'] / run['seconds']:.2f}", number(_cpu(run)),
+         number(run["node_bytes"] / 1e6), number(replayed["seconds"]), number(replayed["bytes"] / 1e6)]
+        for run, replayed in zip(part["real"], part["replayed"])))
+    yield _verdict(part["real"], part["replayed"])
+
+
+def _bucket(part: Record) -> Iterator[str]:
+    yield f"## {part['rows']:,} clicks in a bucket, on {part['nodes']} real nodes"
+    yield (f"The table is a prefix of Parquet files, and the store is a SeaweedFS on the same machine. Training took "
+           f"{number(part['seconds'])} s, and the test loss is {number(part['loss'])}.")
+    nodes = [name for name in part["cpu_seconds"] if name.startswith("node")]
+    cpu, megabytes = part["cpu_seconds"], part["megabytes"]
+    yield markdown(HEADINGS, [
+        _row("MB on the coordinator's link over those on the nodes' links", part["coordinator_bytes"] / 1e6, part["node_bytes"] / 1e6),
+        _row("CPU s of the coordinator over those of the nodes", cpu["coordinator"], sum(cpu[name] for name in nodes)),
+        _row("Peak anonymous MB of the coordinator over the largest node's", megabytes["coordinator"],
+             max(megabytes[name] for name in nodes))])
 
 
 def _slots(part: Record) -> Iterator[str]:
@@ -134,6 +159,7 @@ def _torch(part: Record) -> Iterator[str]:
 
 
 SECTIONS = {"loss": _loss, "strategies": _strategies, "cluster": _cluster, "simulation": _simulation,
+            "links": _links, "traffic": _bucket, "large": _bucket,
             "slots": _slots, "letters": _letters, "encoding": _encoding, "memory": _memory, "torch": _torch}
 
 
@@ -141,10 +167,10 @@ def render(record: Record) -> str:
     """Returns the Markdown of the page. `record` maps the names of parts to their results."""
     names = [name for name in SECTIONS if name in record]
     blocks = ["# Scaling with rows and nodes",
-              "Recorded by `scripts/bench --scale`. Each value comes from a single run, unless noted. A node has "
-              "one slot, and the real nodes share one machine with the coordinator. See "
+              "Recorded by `scripts/bench --scale`. Each value comes from a single run, unless noted. A real node has "
+              "one slot, and shares one machine with the coordinator. See "
               "[what is simulated](../../docs/how-to/benchmark.md#simulated-clusters)."]
-    if record.keys() & {"cluster", "simulation"}:
+    if "simulation" in record:
         blocks.append("![Speed-up against nodes](scale_nodes.svg)")
     for name in names:
         blocks += SECTIONS[name](record[name])

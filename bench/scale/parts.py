@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 import functools
+import itertools
 import json
 import os
 import statistics
@@ -10,7 +11,7 @@ import sys
 import tempfile
 import time
 from pathlib import Path
-from typing import Any, Iterable, NamedTuple, Optional, Sequence
+from typing import Any, Iterable, NamedTuple, Sequence
 
 import pandas as pd
 from memory import peak_anonymous_mb
@@ -18,6 +19,7 @@ from memory import peak_anonymous_mb
 from bench.common.cluster import Cluster
 from bench.common.processes import BIN, Failed
 from bench.scale import peers, replay, tables
+from bench.scale.network import NetworkedCluster
 from bench.scale.tables import Table
 from bench.training import time_to_error
 
@@ -25,6 +27,8 @@ Record = dict[str, Any]
 LARGE_ROWS = 1_200_000
 NODES = (1, 2, 4, 8, 16)
 SLOTS = (1, 4, 16, 64, 1024)  # No plan can use the last, whose time is therefore the critical path.
+SLOW_LINK_BITS = 40_000_000
+TCP_EFFICIENCY = 1448 / 1514  # The payload of an Ethernet frame.
 STRATEGIES = ("ensemble", "rounds")
 
 
@@ -60,7 +64,8 @@ def _cpu_seconds(server: Program) -> float:
     return sum(map(int, fields[11:15])) / os.sysconf("SC_CLK_TCK")
 
 
-def _client(words: Sequence[object], cluster: Optional[Cluster] = None, samples_memory: bool = False) -> Record:
+def _client(words: Sequence[object], cluster: Cluster | NetworkedCluster | None = None,
+            samples_memory: bool = False) -> Record:
     """Runs a command. Returns its output, its wall time, and the CPU time and peak memory of each process."""
     servers = []
     if cluster:
@@ -152,28 +157,82 @@ def cluster(settings: Settings) -> Record:
         real = [_train(settings, table, nodes, "--strategy", strategy) for nodes in (1, 2)]
         log("replaying these runs")
         replays = replay.run(table, settings.model, {"preset": settings.preset, "strategy": strategy},
-                             [*({**replay.LOOPBACK, "nodes": run["nodes"]} for run in real),
-                              *({**replay.GIGABIT, "nodes": nodes} for nodes in NODES)])
+                             [{**replay.LOOPBACK, "nodes": run["nodes"]} for run in real])
         _require_one_model([local, *real, *replays])
-        results[strategy] = {"local": local, "real": real, "replayed": replays[:2], "simulated": replays[2:]}
+        results[strategy] = {"local": local, "real": real, "replayed": replays}
     return {"rows": settings.rows(LARGE_ROWS), "strategies": results}
 
 
 def simulation(settings: Settings) -> Record:
-    """10 million rows on up to 16 simulated nodes"""
+    """10 million rows on up to 16 simulated nodes, with an S3 store and with a directory"""
     rows = 10_000_000
-    clusters = [{**replay.GIGABIT, "nodes": nodes} for nodes in NODES]
+    with_s3 = {
+        "S3 on as many servers, 1 Gbit/s": [{**replay.network(1, nodes), "nodes": nodes} for nodes in NODES],
+        "S3 with 30 ms per request, 1 Gbit/s": [{**replay.network(1, nodes), "nodes": nodes, "store_request_seconds": 0.03}
+                                                for nodes in (1, 16)],
+        "S3 on as many servers, 10 Gbit/s": [{**replay.network(10, nodes), "nodes": nodes, "slots": count}
+                                             for nodes, count in ((1, 1), (1, 16), (8, 16))]}
+    with_directory = {"Directory, 1 Gbit/s": [{**replay.network(1), "nodes": nodes} for nodes in (1, 4, 16)]}
 
     def simulate(table: Table) -> Record:
-        log(f"replaying {table.name}")
-        # Rounds are the default at the full size. The last cluster shows how much of the limit is the network.
-        replays = replay.run(table, settings.model, {"preset": settings.preset, "strategy": "rounds"},
-                             [*clusters, {**clusters[-1], "link_seconds_per_byte": 8e-10}])
-        _require_one_model(replays)
-        return {"simulated": replays[:-1], "faster_link": replays[-1], "loss": _test(settings, table)["loss"]}
+        series = {}
+        for clusters in (with_s3, with_directory):
+            log(f"replaying {table.name}")
+            # Rounds are the default at the full size.
+            runs = iter(replay.run(table, settings.model, {"preset": settings.preset, "strategy": "rounds"},
+                                   list(itertools.chain(*clusters.values()))))
+            series |= {name: list(itertools.islice(runs, len(models))) for name, models in clusters.items()}
+        _require_one_model(itertools.chain(*series.values()))
+        return {"series": series, "loss": _test(settings, table)["loss"]}
 
     return {"rows": settings.rows(rows),
             "tables": {name: simulate(settings.table(name, rows)) for name in settings.simulated_tables}}
+
+
+def _train_on_network(settings: Settings, servers: NetworkedCluster, data: str, samples_memory: bool = False) -> Record:
+    log(f"{data}, nodes: {len(servers.machines) - 1}")
+    before = [machine.bytes() for machine in servers.machines]
+    run = _client(["train", data, "--label", "y", "--preset", settings.preset, "--strategy", "rounds", "--format", "json",
+                   "--output", settings.model], servers, samples_memory)
+    *nodes, coordinator = (machine.bytes() - earlier for machine, earlier in zip(servers.machines, before))
+    return {"nodes": len(nodes), "parameters_sha256": json.loads(run.pop("output"))["parameters_sha256"],
+            "node_bytes": sum(nodes), "coordinator_bytes": coordinator, **run}
+
+
+def links(settings: Settings) -> Record:
+    """one and four real nodes with SeaweedFS on slow links, and the replay of those runs (as root)"""
+    table, real = settings.table("clicks", LARGE_ROWS), []
+    for nodes in (1, 4):
+        with NetworkedCluster(nodes) as servers:
+            latency = servers.request_seconds()
+            _client(["file", "put", table.train, "train.csv"], servers)
+            for machine in servers.machines:
+                machine.limit_link(SLOW_LINK_BITS)
+            real.append(_train_on_network(settings, servers, "store:train.csv"))
+    model = {**replay.network(SLOW_LINK_BITS * TCP_EFFICIENCY / 1e9, store_servers=1), "store_link_seconds_per_byte": 0,
+             "store_request_seconds": latency}
+    replays = replay.run(table, settings.model, {"preset": settings.preset, "strategy": "rounds"},
+                         [{**model, "nodes": run["nodes"]} for run in real])
+    _require_one_model([*real, *replays])
+    return {"rows": settings.rows(LARGE_ROWS), "link_bits": SLOW_LINK_BITS, "real": real, "replayed": replays}
+
+
+def _train_on_bucket(settings: Settings, rows: int, nodes: int) -> Record:
+    with NetworkedCluster(nodes) as servers:
+        for number, content in enumerate(tables.parquet_parts("clicks", settings.rows(rows))):
+            servers.put(f"clicks/part-{number}.parquet", content)
+        run = _train_on_network(settings, servers, f"{servers.lake}/clicks/", samples_memory=True)
+    return {"rows": settings.rows(rows), "loss": _test(settings, settings.table("clicks", 0))["loss"], **run}
+
+
+def traffic(settings: Settings) -> Record:
+    """10 million rows in a bucket on four real nodes: the coordinator's share of the bytes (as root)"""
+    return _train_on_bucket(settings, 10_000_000, 4)
+
+
+def large(settings: Settings) -> Record:
+    """50 million rows in a bucket on two real nodes (as root)"""
+    return _train_on_bucket(settings, 50_000_000, 2)
 
 
 def slots(settings: Settings) -> Record:
@@ -232,5 +291,5 @@ def torch(_settings: Settings) -> Record:
     return {"gradmill": metrics["time_to_3pct_s"], "peer": metrics["torch_time_to_3pct_s"]}
 
 
-PARTS = {part.__name__: part for part in (loss, strategies, cluster, simulation, slots, letters, encoding,
-                                          memory, torch)}
+PARTS = {part.__name__: part for part in (loss, strategies, cluster, simulation, links, traffic, large, slots,
+                                          letters, encoding, memory, torch)}

@@ -11,22 +11,18 @@ from bench.scale.page import Record
 
 def speed_up(record: Record, path: Path) -> None:
     """Draws real runs as filled points, and simulated runs as hollow points on dashed lines."""
-    jobs = []
-    if part := record.get("simulation"):
-        jobs += [(f"{name}, {part['rows']:,} rows, rounds", runs) for name, runs in part["tables"].items()]
-    if part := record.get("cluster"):
-        jobs += [(f"clicks, {part['rows']:,} rows, {strategy}", runs) for strategy, runs in part["strategies"].items()]
-    styles = {"simulated": {"linestyle": "--", "fillstyle": "none", "markersize": 9}, "real": {"markersize": 5}}
+    simulated = {"linestyle": "--", "fillstyle": "none", "markersize": 9}
+    lines = [(f"simulated {table}: {name}", runs, simulated) for table, job in record["simulation"]["tables"].items()
+             for name, runs in job["series"].items() if runs[-1]["slots"] == 1]
+    if part := record.get("links"):
+        lines.append((f"real nodes: SeaweedFS, {part['link_bits'] / 1e6:g} Mbit/s", part["real"], {"markersize": 5}))
     figure, axes = pyplot.subplots(figsize=(7, 4.5))
-    for index, (name, job) in enumerate(jobs):
-        for source, style in styles.items():
-            if runs := job.get(source):
-                axes.plot([run["nodes"] for run in runs], [runs[0]["seconds"] / run["seconds"] for run in runs],
-                          marker="o", color=f"C{index}", label=f"{name}: {source}", **style)
-    nodes = [run["nodes"] for run in jobs[0][1]["simulated"]]
+    for label, runs, style in lines:
+        axes.plot([run["nodes"] for run in runs], [runs[0]["seconds"] / run["seconds"] for run in runs],
+                  marker="o", label=label, **style)
+    nodes = [run["nodes"] for run in lines[0][1]]
     axes.plot(nodes, nodes, color="grey", linewidth=0.6, label="linear")
-    axes.set(xscale="log", yscale="log", xlabel="nodes with one slot (simulated: 1 Gbit/s links)",
-             ylabel="speed-up over one node")
+    axes.set(xscale="log", yscale="log", xlabel="nodes with one slot", ylabel="speed-up over one node")
     axes.set_xticks(nodes, nodes)
     axes.set_yticks(nodes, nodes)
     axes.minorticks_off()

@@ -16,9 +16,15 @@ from bench.common.processes import BIN, Failed
 from bench.scale.tables import Table
 
 PROGRAM = BIN.parent / "bench" / "scale" / "scale_replay"
-GIGABIT = {"link_seconds_per_byte": 8e-9, "round_trip_seconds": 3e-4, "coordinator_cores": 4}
 LOOPBACK = {"link_seconds_per_byte": 0, "round_trip_seconds": 1e-4, "coordinator_cores": 1}
+STORE_REQUEST_SECONDS = 0.005  # Typical of a store in the same data centre.
 PROBE_BYTES = 16 << 20
+
+
+def network(gigabits: float, store_servers: int = 0) -> dict[str, float]:
+    """Returns the part of a ClusterModel in which all machines have links of this speed."""
+    return {"link_seconds_per_byte": 8e-9 / gigabits, "round_trip_seconds": 3e-4, "coordinator_cores": 4,
+            "store_servers": store_servers, "store_link_seconds_per_byte": 8e-9 / gigabits}
 
 
 def _receive_seconds() -> float:
@@ -46,11 +52,15 @@ def _store_seconds(size: int) -> float:
 
 def run(table: Table, output: Path, options: Mapping[str, str],
         clusters: Sequence[Mapping[str, float]]) -> list[dict[str, Any]]:
-    """Returns the ClusterModel and ReplayResult (replay.h) of each cluster, which is a network and its `nodes`."""
+    """Returns the ClusterModel and ReplayResult (replay.h) of each cluster, which is a network and its `nodes`.
+
+    Either all have an S3 store or none, because the tasks differ.
+    """
     costs = {"receive_seconds_per_byte": statistics.median(_receive_seconds() for _ in range(5)) / PROBE_BYTES,
              "store_seconds_per_byte": statistics.median(_store_seconds(PROBE_BYTES) for _ in range(5)) / PROBE_BYTES,
              "commit_seconds": statistics.median(_store_seconds(4096) for _ in range(5))}
-    models = [{"slots": 1, **costs, **cluster} for cluster in clusters]
+    models = [{"slots": 1, "store_servers": 0, "store_link_seconds_per_byte": 0,
+               "store_request_seconds": STORE_REQUEST_SECONDS, **costs, **cluster} for cluster in clusters]
     request = {"table": str(table.train), "model": str(output), "options": {"label": table.label, **options},
                "clusters": models}
     done = subprocess.run([PROGRAM], input=json.dumps(request), text=True, capture_output=True)

@@ -55,7 +55,7 @@ def render(record: page.Record, directory: Path) -> None:
         readme = ROOT / "README.md"
         readme.write_text(re.sub(r"(?s)(?<=<!-- large tables -->).*(?=<!-- end of large tables -->)",
                                  lambda _: f"\n\n{page.loss_summary(record['loss'])}\n\n", readme.read_text()))
-    if record.keys() & {"cluster", "simulation"}:
+    if "simulation" in record:
         plots.speed_up(record, directory / "scale_nodes.svg")
     print(text)
 

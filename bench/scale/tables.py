@@ -1,8 +1,10 @@
 """Real tables from a directory, and synthetic tables of any size, whose sizes are samples of one distribution."""
 from __future__ import annotations
 
+import io
+import itertools
 from pathlib import Path
-from typing import NamedTuple
+from typing import Iterator, NamedTuple
 
 import numpy as np
 import pandas as pd
@@ -85,15 +87,27 @@ GENERATORS = {"clicks": clicks, "sales": sales, "terrain": terrain, "numbers": n
 SCORED = ("clicks", "sales", "terrain")
 
 
+def _blocks(name: str, rows: int, seed: int) -> Iterator[polars.DataFrame]:
+    random = default_rng(seed)
+    for first in range(0, rows, BLOCK_ROWS):
+        yield polars.DataFrame(GENERATORS[name](default_rng(0), random, min(BLOCK_ROWS, rows - first)))
+
+
 def _write(name: str, rows: int, seed: int, directory: Path) -> Path:
     path = directory / f"{name}-{rows}-{seed}.csv"
     if not path.exists():
-        random = default_rng(seed)
         with path.open("wb") as stream:
-            for first in range(0, rows, BLOCK_ROWS):
-                block = GENERATORS[name](default_rng(0), random, min(BLOCK_ROWS, rows - first))
-                polars.DataFrame(block).write_csv(stream, include_header=first == 0)
+            for number, block in enumerate(_blocks(name, rows, seed)):
+                block.write_csv(stream, include_header=number == 0)
     return path
+
+
+def parquet_parts(name: str, rows: int) -> Iterator[bytes]:
+    """Yields the training rows of synthetic() as Parquet files of a million rows."""
+    blocks = _blocks(name, rows, 1)
+    while part := list(itertools.islice(blocks, 1_000_000 // BLOCK_ROWS)):
+        polars.concat(part).write_parquet(file := io.BytesIO(), row_group_size=BLOCK_ROWS)
+        yield file.getvalue()
 
 
 def synthetic(name: str, rows: int, directory: Path) -> Table:

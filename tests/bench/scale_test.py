@@ -29,17 +29,18 @@ class Replay(unittest.TestCase):
         real["seconds"] *= 2
         self.assertIn("do not confirm", page.render(record))
 
-    def test_nodes_share_the_link_and_cache_their_shards(self) -> None:
-        table, seconds_per_byte = self.settings.table("clicks", parts.LARGE_ROWS), 1e-6
-        one, four = replay.run(table, table.train.with_suffix(".model"), {"preset": "fast", "strategy": "rounds"},
-                               [{**replay.GIGABIT, "link_seconds_per_byte": seconds_per_byte, "nodes": nodes}
-                                for nodes in (1, 4)])
-        self.assertGreater(one["seconds"],
-                           one["compute_seconds"] + (one["sent_bytes"] + one["received_bytes"]) * seconds_per_byte)
-        self.assertGreater(four["seconds"], four["sent_bytes"] * seconds_per_byte)
-        self.assertGreater(four["sent_bytes"], one["sent_bytes"])
-        self.assertTrue(0 < one["shard_bytes"] < table.train.stat().st_size)
-        self.assertLessEqual(four["shard_bytes"], 4 * one["shard_bytes"])
+    def test_an_s3_store_relieves_the_link_of_the_coordinator(self) -> None:
+        table, seconds_per_byte = self.settings.table("clicks", 10 * parts.LARGE_ROWS), 1e-6
+        options = {"strategy": "rounds", "hidden": "400,400", "epochs": "1"}
+        (one, four), (with_s3,) = (
+            replay.run(table, table.train.with_suffix(".model"), options,
+                       [{**replay.network(8e-9 / seconds_per_byte, servers), "nodes": nodes} for nodes in counts])
+            for servers, counts in ((0, (1, 4)), (4, (4,))))
+        self.assertGreater(one["seconds"], one["compute_seconds"] + one["bytes"] * seconds_per_byte)
+        self.assertGreater(four["seconds"], four["bytes"] * seconds_per_byte / 2)
+        self.assertEqual(four["coordinator_bytes"], four["bytes"])
+        self.assertLess(with_s3["coordinator_bytes"], four["coordinator_bytes"] / 2)
+        self.assertEqual(with_s3["parameters_sha256"], one["parameters_sha256"])
 
 
 if __name__ == "__main__":
