@@ -61,6 +61,7 @@ nav:
       - how-to/jobs.md
       - how-to/models.md
       - how-to/files.md
+      - how-to/buckets.md
       - how-to/http.md
       - how-to/python.md
       - how-to/python-cluster.md
@@ -92,5 +93,6 @@ nav:
       - design/training.md
       - design/one-round.md
       - design/scheduling.md
+      - design/data-path.md
       - design/guarantees.md
       - design/accuracy.md

@@ -109,6 +109,29 @@ def tutorial(user, page):
     user.stop_servers()
 
 
+@guide("buckets")
+def buckets(user, page):
+    start_own_servers(user, page)
+    bucket = user.output("echo $GRADMILL_TEST_S3")
+    page.placeholders["s3://lake"] = f"{bucket}/lake"
+    for seed, (name, label) in enumerate({"orders": "late", "test": "late", "new": None}.items()):
+        inputs.customers(seed=seed, label=label).to_parquet(user.files / f"{name}.parquet")
+    user.python(f"""
+import os, pyarrow.fs, pyarrow.parquet
+s3 = pyarrow.fs.S3FileSystem(endpoint_override=os.environ["AWS_ENDPOINT_URL"])
+for name in "orders", "test", "new":
+    pyarrow.fs.copy_files(f"{{name}}.parquet", f"{bucket[5:]}/lake/{{name}}/part-0.parquet", destination_filesystem=s3)
+""")
+    page.follow()
+    user.run("gradmill job follow $(gradmill job list --format json | grep -o 'job-[0-9a-f]*' | head -1)")
+    user.python(f"""
+model.save("{bucket}/lake/model.safetensors")
+assert gradmill.load("{bucket}/lake/model.safetensors").parameters_sha256_ == model.parameters_sha256_
+for day in "monday", "tuesday":
+    assert pyarrow.parquet.read_table(f"{bucket[5:]}/lake/scores/{{day}}", filesystem=s3)["late"].to_pylist() == list(late)
+""")
+
+
 @guide("backup")
 def backup(user, page):
     inputs.write_customers(user.files, churn="Churn")
