@@ -11,6 +11,7 @@
 #include <system_error>
 #include <thread>
 
+#include <openssl/crypto.h>
 #include <sys/resource.h>
 
 #include "base/error.h"
@@ -83,6 +84,8 @@ int run_program(const std::string& name, const std::function<int()>& body) {
   pthread_sigmask(SIG_BLOCK, &blocked, nullptr);
   // Exceeding the file size limit then fails the write, like a full disk, instead of killing us.
   ::signal(SIGXFSZ, SIG_IGN);
+  // Pooled and detached threads outlive OpenSSL's exit handler, which would free what they use.
+  OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
   start_log(name);
   PlainOutput out(std::cout);
   PlainOutput err(std::cerr);
