@@ -9,7 +9,7 @@ import unittest
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(ROOT), str(ROOT / "tests" / "ha")]
+sys.path[:0] = [str(ROOT), str(ROOT / "scripts" / "support"), str(ROOT / "tests" / "ha")]
 os.environ["GRADMILL_TEST_PARTITION_BYTES"] = "40000"
 
 from bench.scale import page, parts, replay  # noqa: E402
