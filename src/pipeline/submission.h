@@ -33,7 +33,7 @@ struct Resolvers {
   std::function<std::vector<StoredFile>(const std::string& prefix)> stored_directory{};
   /// Reads a chunk of a stored file, or the file of a registered backbone.
   BlobLoader stored_blob{};
-  /// Reads `s3://` paths, with the access of whoever runs the job. Null if that is not possible.
+  /// Reads `s3://` URLs with the S3 credentials of this process. If null, they are not supported.
   std::shared_ptr<Buckets> buckets{};
   std::function<Backbone(const std::string&)> backbone = [](const std::string& source) {
     return local_backbone(source, {});
