@@ -33,7 +33,8 @@ struct Resolvers {
   std::function<std::vector<StoredFile>(const std::string& prefix)> stored_directory{};
   /// Reads a chunk of a stored file, or the file of a registered backbone.
   BlobLoader stored_blob{};
-  /// Reads `s3://` URLs with the S3 credentials of this process. If null, they are not supported.
+  /// Reads `s3://` URLs: with the credentials of the coordinator for a cluster job, and otherwise
+  /// with those of this process. If null, such URLs are not supported.
   std::shared_ptr<Buckets> buckets{};
   std::function<Backbone(const std::string&)> backbone = [](const std::string& source) {
     return local_backbone(source, {});
