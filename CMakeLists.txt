@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(gradmill VERSION 0.3.0 DESCRIPTION "Reproducible machine learning on CPU clusters"
         LANGUAGES CXX)
 
@@ -6,7 +6,11 @@ if(NOT LINUX)
   message(FATAL_ERROR "gradmill needs Linux; on macOS and Windows, see docs/how-to/macos-windows.md")
 endif()
 
-set(CMAKE_CXX_STANDARD 20)
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16)
+  message(FATAL_ERROR "gradmill needs GCC 16, not ${CMAKE_CXX_COMPILER_VERSION}; scripts/quickstart can install it")
+endif()
+
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_CXX_SCAN_FOR_MODULES OFF)

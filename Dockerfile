@@ -4,6 +4,10 @@
 
 # BASE must have the Debian release on which the package was built.
 ARG BASE=docker.io/library/debian:12-slim
+# The variant `pretrained` copies /usr/local from this image. ONNX Runtime has no build for Python 3.15 yet.
+ARG PYTHON=docker.io/library/python:3.14-slim-bookworm
+
+FROM ${PYTHON} AS python
 
 FROM ${BASE} AS programs
 COPY dist/gradmill_*.deb /tmp/
@@ -29,11 +33,13 @@ FROM programs AS pretrained
 USER root
 # For example, --index-url of a mirror.
 ARG PIP_OPTIONS
+COPY --from=python /usr/local /usr/local
 COPY pyproject.toml /opt/gradmill/
 RUN apt-get update \
- && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends libseccomp2 python3-venv \
+ && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends libffi8 libseccomp2 \
  && apt-get clean \
  && rm -r /var/lib/apt/lists/* \
+ && ldconfig \
  && cd /opt/gradmill \
  && python3 -m venv venv \
  && python3 -c 'import sys, tomllib; \

@@ -12,7 +12,7 @@ dependencies:
   - ninja=1.13.2
   - pip=26.2.1
   - pkg-config=0.29.2
-  - python=3.13.16
+  - python=3.14.8
   - sysroot_linux-64=2.28
   - thrift-compiler=0.22.0
   # Libraries. ARCHITECTURE.md gives the reason for each.

@@ -4,7 +4,7 @@ FROM ${BASE}
 COPY build-packages.txt /tmp/
 RUN apt-get update \
  && DEBIAN_FRONTEND=noninteractive xargs -a /tmp/build-packages.txt apt-get install -y --no-install-recommends \
-      ca-certificates curl git python3-dev python3-venv sudo \
+      curl git sudo \
  && useradd --create-home --shell /bin/bash developer \
  && echo 'developer ALL=(root) NOPASSWD: ALL' >/etc/sudoers.d/developer
 USER developer

@@ -8,7 +8,7 @@ set(GRADMILL_BATCH 0 CACHE STRING "Sources per translation unit; 0 is a whole co
 
 # These flags make g++ skip work that gains little outside inner loops: compiling std::move and the like as functions,
 # analysing pointers, inlining large functions, and marking the end of each object's lifetime.
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 12)
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   set(GRADMILL_FAST_COMPILE_FLAGS -ffold-simple-inlines -fno-ipa-modref -fno-tree-pta -fno-inline-functions-called-once
       -fno-lifetime-dse -fstack-reuse=none)
 endif()

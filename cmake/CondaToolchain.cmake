@@ -2,11 +2,6 @@
 # and libraries come only from there, because those of the machine belong to another C library and C++ runtime.
 get_filename_component(conda_prefix "${CMAKE_CURRENT_LIST_DIR}/../build/conda" ABSOLUTE)
 set(CMAKE_CXX_COMPILER "${conda_prefix}/bin/g++")
-# mold 2.40 cannot read the linker script with which g++ 16 adds libatomic, which gradmill does not need.
-# Debian's g++ links only the needed libraries by default.
-foreach(kind IN ITEMS EXE MODULE SHARED)
-  set(CMAKE_${kind}_LINKER_FLAGS_INIT "-fno-link-libatomic -Wl,--as-needed")
-endforeach()
 list(APPEND CMAKE_PREFIX_PATH "${conda_prefix}")
 set(CMAKE_IGNORE_PREFIX_PATH / /usr /usr/local)
 set(ENV{PKG_CONFIG_LIBDIR} "${conda_prefix}/lib/pkgconfig:${conda_prefix}/share/pkgconfig")

@@ -7,7 +7,19 @@ endif()
 # Use mold if it is installed: linking would otherwise dominate a rebuild.
 find_program(GRADMILL_MOLD mold)
 if(GRADMILL_MOLD)
-  add_link_options(-fuse-ld=mold)
+  # mold cannot read the linker script with which g++ adds libatomic, which gradmill does not need.
+  add_link_options(-fuse-ld=mold $<$<CXX_COMPILER_ID:GNU>:-fno-link-libatomic>)
+endif()
+
+# Only some builds of g++ link just the needed libraries by default.
+add_link_options(LINKER:--as-needed)
+
+# Clang would take the standard library of Debian's GCC, which lacks most of C++23.
+if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+  execute_process(COMMAND c++ -print-libgcc-file-name OUTPUT_VARIABLE libgcc COMMAND_ERROR_IS_FATAL ANY)
+  cmake_path(GET libgcc PARENT_PATH gcc_directory)
+  add_compile_options(--gcc-install-dir=${gcc_directory})
+  add_link_options(--gcc-install-dir=${gcc_directory} LINKER:-rpath,${gcc_directory}/../../..)
 endif()
 
 # gradmill_options has the flags that affect code generation and applies to every target.
@@ -37,10 +49,6 @@ if(GRADMILL_SANITIZE)
     target_compile_options(gradmill_sanitizers INTERFACE
       "$<$<BOOL:$<TARGET_PROPERTY:GRADMILL_NOT_FUZZED>>:-fno-sanitize=fuzzer-no-link;-Qunused-arguments>")
   endif()
-  if(GRADMILL_SANITIZE MATCHES address)  # g++ defines this macro; clang 14 does not.
-    target_compile_definitions(gradmill_sanitizers INTERFACE
-                               $<$<CXX_COMPILER_ID:Clang>:__SANITIZE_ADDRESS__>)
-  endif()
   # Without PIE, a process need not relocate a million sanitizer records at start-up.
   target_link_options(gradmill_sanitizers INTERFACE -fsanitize=${GRADMILL_SANITIZE} -no-pie)
 endif()
@@ -48,11 +56,8 @@ endif()
 add_library(gradmill_warnings INTERFACE)
 target_compile_options(gradmill_warnings INTERFACE -Wall -Wextra -Wpedantic -Wshadow -Wconversion
                        -Wnon-virtual-dtor -Wold-style-cast)
-# g++ 12 sees overlaps in inlined std::string concatenation that are not there (GCC PR 105651).
-target_compile_options(gradmill_warnings INTERFACE $<$<CXX_COMPILER_ID:GNU>:-Wno-restrict>)
-# From version 13, g++ suspects every function that takes a temporary and returns a reference (GCC PR 107532).
-target_compile_options(gradmill_warnings INTERFACE
-  $<$<AND:$<CXX_COMPILER_ID:GNU>,$<VERSION_GREATER_EQUAL:$<CXX_COMPILER_VERSION>,13>>:-Wno-dangling-reference>)
+# g++ suspects every function that takes a temporary and returns a reference (GCC PR 107532).
+target_compile_options(gradmill_warnings INTERFACE $<$<CXX_COMPILER_ID:GNU>:-Wno-dangling-reference>)
 # clang applies both more widely than g++, and reports shadowing across the sources of a batch.
 target_compile_options(gradmill_warnings INTERFACE
                        $<$<CXX_COMPILER_ID:Clang>:-Wno-sign-conversion;-Wno-shadow>)

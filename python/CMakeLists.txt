@@ -3,14 +3,14 @@
 if(NOT SKBUILD)
   set(Python_EXECUTABLE "${PROJECT_SOURCE_DIR}/build/tools/bin/python")
 endif()
-find_package(Python 3.11 REQUIRED COMPONENTS Interpreter Development.Module)
+find_package(Python 3.14 REQUIRED COMPONENTS Interpreter Development.Module)
 find_package(nanobind CONFIG REQUIRED PATHS "${Python_SITELIB}")
 
-# In nanobind's split mode, the module uses only Python's stable ABI, so one build serves every version from 3.11 on.
+# In nanobind's split mode, the module uses only Python's stable ABI, so one build serves every version from 3.14 on.
 # The version-specific code is in the package nanobind-backend.
 file(GLOB sources CONFIGURE_DEPENDS src/*.cc)
 nanobind_add_module(gradmill_python NOMINSIZE PROTECT_STACK NB_SUPPRESS_WARNINGS NB_DOMAIN gradmill
-                    BACKEND_MODULE nanobind_backend STABLE_ABI_VERSION 3.11 ${sources})
+                    BACKEND_MODULE nanobind_backend STABLE_ABI_VERSION 3.14 ${sources})
 gradmill_compile_together(gradmill_python)
 target_compile_options(gradmill_python PRIVATE ${GRADMILL_WARM_FLAGS})
 gradmill_link(gradmill_python gradmill_client gradmill_warnings)

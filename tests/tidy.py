@@ -31,7 +31,7 @@ def is_clean(entry):
     checks = "-bugprone-suspicious-include" + ("" if os.environ.get("GRADMILL_FULL") else ",-clang-analyzer-*")
     words = shlex.split(NOT_FOR_CLANG.sub("", entry["command"]))
     options = words[1:words.index("-o")]
-    done = subprocess.run(["clang-tidy", "--quiet", f"--checks={checks}",
+    done = subprocess.run(["clang-tidy-22", "--quiet", f"--checks={checks}",
                            entry["file"], "--", *options, "-Wno-unknown-warning-option"],
                           cwd=entry["directory"], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
     findings = re.sub(r"(?m)^\d+ warnings? generated\.\n", "", done.stdout)

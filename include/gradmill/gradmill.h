@@ -1,4 +1,4 @@
-// The public C++ API of gradmill. Link the CMake target gradmill::gradmill; C++20 is required.
+// The public C++ API of gradmill. Link the CMake target gradmill::gradmill; C++23 is required.
 #pragma once
 
 #include "gradmill/dataset.h"

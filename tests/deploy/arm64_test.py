@@ -25,9 +25,12 @@ def unpack_libraries(target):
 def test_kernels_and_trees_give_the_results_of_x86():
     build = CACHE / "arm64"
     libraries = cached("arm64-libraries", [], unpack_libraries) / "usr/lib/aarch64-linux-gnu"
-    subprocess.run(["cmake", "-G", "Ninja", "-S", ROOT / "tests/ml/arm64", "-B", build, f"-DARM64_LIBRARIES={libraries}"],
-                   check=True)
+    run([ROOT / "scripts/support/fetch-conda", "gcc-arm64", "gxx_impl_linux-aarch64", "sysroot_linux-aarch64=2.34"], timeout=900)
+    compiler = ROOT / "build/gcc-arm64"
+    subprocess.run(["cmake", "-G", "Ninja", "-S", ROOT / "tests/ml/arm64", "-B", build, f"-DARM64_LIBRARIES={libraries}",
+                    f"-DCROSS_PREFIX={compiler}"], check=True)
     subprocess.run(["cmake", "--build", build], check=True)
     # The Cortex-A72 implements only the base architecture, Armv8.0-A.
-    emulator = ["qemu-aarch64", "-cpu", "cortex-a72", "-L", "/usr/aarch64-linux-gnu", "-E", f"LD_LIBRARY_PATH={libraries}"]
+    emulator = ["qemu-aarch64", "-cpu", "cortex-a72", "-L", "/usr/aarch64-linux-gnu", "-E",
+                f"LD_LIBRARY_PATH={libraries}:{compiler}/aarch64-conda-linux-gnu/lib"]
     subprocess.run([*emulator, build / "kernel_test"], check=True)

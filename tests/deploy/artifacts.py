@@ -69,11 +69,11 @@ class Buildah:
     def __call__(self, *arguments):
         return run([*self.command, *arguments], timeout=BUILD_SECONDS).strip()
 
-    def import_base(self, base):
-        """Makes the tree `base` the image localhost/base."""
+    def import_base(self, base, name="base", directory="/"):
+        """Makes the tree `base` the given directory of the image localhost/NAME."""
         container = self("from", "scratch")
-        self("add", container, base, "/")
-        self("commit", "--rm", container, "localhost/base")
+        self("add", container, base, directory)
+        self("commit", "--rm", container, f"localhost/{name}")
 
     def build(self, package, base, *options):
         """Builds IMAGE from the Dockerfile, with the file `package` in dist/ and the tree `base` as base image."""

@@ -46,7 +46,7 @@ def test_the_standard_suite(system):
 def test_install_brings_its_own_python(system):
     commands = "scripts/install --extras none && cd /tmp && /gradmill/.venv/bin/gradmill --version"
     log = check_inside(system, "sh", "-c", commands, user=USER).stderr
-    assert "too old" in log
+    assert "keep that directory" in log
     assert "Building CXX" not in log, "it must reuse the build of the tests"
     shutil.rmtree(system / "gradmill/.venv")
 

@@ -47,7 +47,9 @@ def test_pretrained_variant_runs_a_model_and_reads_parquet_and_xlsx(buildah, deb
     needed = [*extras["pretrained"], *extras["parquet"], "python-calamine"]
     (tmp_path / "pins.txt").write_text(run([sys.executable, "-m", "pip", "freeze"]))
     run([sys.executable, "-m", "pip", "download", "--constraint=pins.txt", "--dest=wheels", *needed], cwd=tmp_path)
-    buildah.build(deb, base_tree, "--target=pretrained", f"--volume={tmp_path}/wheels:/wheels",
+    run([ROOT / "scripts/support/fetch-conda", "python-image", "python=3.14"], timeout=600)
+    buildah.import_base(ROOT / "build/python-image", "python", "/usr/local")
+    buildah.build(deb, base_tree, "--target=pretrained", f"--volume={tmp_path}/wheels:/wheels", "--build-arg=PYTHON=localhost/python",
                   "--build-arg=PIP_OPTIONS=--no-index --find-links=/wheels")
     container = buildah("from", IMAGE)
     buildah("copy", container, ROOT / "python/tests/tiny_networks.py", "./")

@@ -36,7 +36,7 @@ def test_the_development_container_has_what_its_first_command_needs(tmp_path, ba
     buildah = Buildah(tmp_path)
     buildah.import_base(base_tree)
     buildah("build", "--pull-never", "--build-arg=BASE=localhost/base", "--tag=localhost/development", f"--file={file}", context)
-    check = "cp -r /source/scripts . && scripts/support/install-toolchain python3-venv && sudo true && id -un && cat build/toolchain.sh"
+    check = "cp -r /source/scripts . && scripts/support/install-toolchain && sudo true && id -un && cat build/toolchain.sh"
     output = buildah("run", f"--volume={ROOT}:/source:ro", "--workingdir=/home/developer", buildah("from", "localhost/development"),
                      "sh", "-c", check)
     assert output.startswith(f"{settings['containerUser']}\n# debian ")

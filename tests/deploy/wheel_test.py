@@ -43,11 +43,11 @@ def conda_python(name, version):
 
 @pytest.fixture(scope="module")
 def old_system(wheel):
-    """Debian 11, with Python 3.11 in /opt/python, the wheel in /opt/wheel, and uv. /gradmill is empty."""
+    """Debian 11, with Python 3.15 in /opt/python, the wheel in /opt/wheel, and uv. /gradmill is empty."""
     with minimal_system("bullseye", "ca-certificates curl") as tree:
         shutil.rmtree(tree / "gradmill")
         (tree / "gradmill").mkdir()
-        shutil.copytree(conda_python("python-oldest", "3.11"), tree / "opt/python", symlinks=True)
+        shutil.copytree(conda_python("python-newest", "3.15"), tree / "opt/python", symlinks=True)
         (tree / "opt/wheel").mkdir()
         for file in (wheel, TOOLS / "uv", SCRIPTS / "as_old_kernel.py", SCRIPTS / "use_installation.py"):
             shutil.copy(file, tree / "opt/wheel")
@@ -55,7 +55,7 @@ def old_system(wheel):
 
 
 def test_follows_the_manylinux_policy_and_renders_on_pypi(wheel):
-    assert wheel.name.endswith("-cp311-abi3-manylinux_2_28_x86_64.whl")
+    assert wheel.name.endswith("-cp314-abi3-manylinux_2_28_x86_64.whl")
     report = " ".join(run([ROOT / "build/tools/bin/auditwheel", "show", wheel], timeout=300).split())
     assert int(re.search(r'following platform tag: "manylinux_2_(\d+)_x86_64"', report)[1]) <= 28
     run([TOOLS / "twine", "check", "--strict", wheel])
@@ -95,9 +95,9 @@ def test_python_package_on_the_old_system_and_an_old_kernel(old_system):
         python /opt/wheel/as_old_kernel.py python /opt/wheel/use_installation.py --minimal-system""", user=USER)
 
 
-def test_newest_python_and_other_wheels(wheel):
-    conda_python("python-newest", "3.14")
-    subprocess.run([SCRIPTS / "newest_python.sh"], env=os.environ | {"GRADMILL_WHEEL": str(wheel)}, check=True)
+def test_oldest_python_and_other_wheels(wheel):
+    conda_python("python-oldest", "3.14")
+    subprocess.run([SCRIPTS / "oldest_python.sh"], env=os.environ | {"GRADMILL_WHEEL": str(wheel)}, check=True)
 
 
 def test_install_script():

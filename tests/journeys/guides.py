@@ -163,7 +163,7 @@ def cluster(user, page):
 def cpp(user, page):
     inputs.write_customers(user.files, churn="Churn", new=None)
     page.follow(until="find_package")
-    project = "cmake_minimum_required(VERSION 3.25)\nproject(guide CXX)\nadd_executable(my_program main.cc)\n"
+    project = "cmake_minimum_required(VERSION 4.4)\nproject(guide CXX)\nadd_executable(my_program main.cc)\n"
     project += page.take("find_package") + "target_link_libraries(my_program PRIVATE gradmill::client)\n"
     # Each example opens a scope within the previous one, whose variables it may use or declare again.
     examples = [page.take(phrase) for phrase in ("add_column", "Model::load", "train_images", "Client cluster")]

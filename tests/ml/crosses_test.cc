@@ -1,5 +1,6 @@
 #include <algorithm>
 #include <cmath>
+#include <limits>
 #include <map>
 #include <set>
 
@@ -125,7 +126,7 @@ TEST_F(CellStatistics, KeepOnlyTheLargestCellsAndTreatTheOthersAsUnknown) {
   for (std::size_t row = 0; row < kRows; ++row) {
     ++sizes[cell_at(row)];
   }
-  int least_kept = INT_MAX;
+  int least_kept = std::numeric_limits<int>::max();
   for (const std::int64_t cell : kept) {
     least_kept = std::min(least_kept, sizes.at(static_cast<std::uint64_t>(cell)));
   }

@@ -18,7 +18,7 @@ mkdir notes && echo keep >notes/file
 refuses "not a virtual environment" notes
 [ "$(ls notes)" = file ]
 refuses "unknown extra 'parket'" --extras pretrained,parket unused
-PYTHON=false refuses "is not Python 3.11" unused
+PYTHON=false refuses "is not Python 3.14" unused
 [ ! -e unused ]
 
 "$root/scripts/package" wheel --system-libraries --output built >/dev/null

@@ -1,14 +1,15 @@
 # Cross-compiles src/ml and its kernel tests for arm64; tests/deploy/arm64_test.py runs them under QEMU.
 # This is a separate project so that it needs only XGBoost and utf8proc, in the directory ARM64_LIBRARIES. It compiles
 # GoogleTest from source, and uses the build machine's copies of the other dependencies as header-only libraries.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 set(CMAKE_SYSTEM_NAME Linux)
 set(CMAKE_SYSTEM_PROCESSOR aarch64)
-set(CMAKE_C_COMPILER aarch64-linux-gnu-gcc)
-set(CMAKE_CXX_COMPILER aarch64-linux-gnu-g++)
+set(CMAKE_C_COMPILER "${CROSS_PREFIX}/bin/aarch64-conda-linux-gnu-gcc")
+set(CMAKE_CXX_COMPILER "${CROSS_PREFIX}/bin/aarch64-conda-linux-gnu-g++")
+set(CMAKE_CXX_FLAGS_INIT "-idirafter /usr/include")
 project(gradmill_arm64 LANGUAGES CXX)
 
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(BUILD_GMOCK OFF CACHE BOOL "")
 add_subdirectory(/usr/src/googletest googletest EXCLUDE_FROM_ALL SYSTEM)

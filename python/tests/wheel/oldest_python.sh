@@ -1,12 +1,13 @@
 #!/usr/bin/env bash
-# Installs the wheel for the newest supported Python, and runs the tests of the bindings and the workers against it.
-# usage: GRADMILL_WHEEL=FILE python/tests/wheel/newest_python.sh
+# Installs the wheel for the oldest supported Python, which all extras support, and runs the tests of the bindings and
+# the workers against it.
+# usage: GRADMILL_WHEEL=FILE python/tests/wheel/oldest_python.sh
 set -euo pipefail
 root=$(realpath "$(dirname "$0")/../../..")
 home=$(mktemp -d)
 trap 'rm -rf "$home"' EXIT
 cd "$home"
-"$root/build/python-newest/bin/python3.14" -m venv venv
+"$root/build/python-oldest/bin/python3.14" -m venv venv
 . venv/bin/activate
 pip install --quiet --disable-pip-version-check "$GRADMILL_WHEEL[parquet,pretrained]" \
   openpyxl pandas polars pytest pytest-timeout xgboost-cpu
