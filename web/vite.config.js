@@ -43,15 +43,15 @@ const report = {
 // File names have no content hash: src/serving/rest embeds the files by name and serves ETags.
 export default {
   plugins: [swaggerUi, report],
-  esbuild: { legalComments: "inline" },
   build: {
     target: "es2022",
     modulePreload: false,
-    rollupOptions: {
+    rolldownOptions: {
       output: {
         entryFileNames: "app.js",
         assetFileNames: "app[extname]",
-        banner: "/*! With Preact (Jason Miller), uPlot (Leon Sorokin) and openapi-fetch (Drew Powers), all under the MIT licence. */",
+        comments: { legal: true },
+        postBanner: "/*! With Preact (Jason Miller), uPlot (Leon Sorokin) and openapi-fetch (Drew Powers), all under the MIT licence. */",
       },
     },
   },

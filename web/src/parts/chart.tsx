@@ -133,7 +133,7 @@ function aligned(lines: Point[][]): uPlot.AlignedData {
 /** Draws at least one series. */
 export function Chart(props: Props) {
   const box = useRef<HTMLDivElement>(null);
-  const plot = useRef<uPlot>();
+  const plot = useRef<uPlot>(undefined);
   const { kind, x, y, series, background = [], reference, format = number } = props;
   const layout = JSON.stringify([kind, x, y, reference, props.kept, background.length, series.map(({ name }) => name)]);
   useEffect(() => {
