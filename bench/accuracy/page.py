@@ -1,6 +1,4 @@
 """Turns the saved results of tables.py into Markdown and a plot of loss against CPU time."""
-from __future__ import annotations
-
 import re
 import textwrap
 from pathlib import Path

@@ -1,6 +1,4 @@
 """Trains one system on one table, on one thread, and measures its test error and CPU time."""
-from __future__ import annotations
-
 import hashlib
 import json
 import resource

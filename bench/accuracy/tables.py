@@ -4,8 +4,6 @@ Each result is saved at once and replaces an earlier one for the same table, sys
 report covers all saved results; without a data directory, only the report is regenerated.
 docs/how-to/benchmark.md describes the directories.
 """
-from __future__ import annotations
-
 import argparse
 import contextlib
 import fcntl

@@ -3,8 +3,6 @@
 Each commit gets a fresh clone, without a compiler cache or a pip cache. Times are CPU seconds (user plus system).
 Missing Debian packages are installed at the expense of the first commit, so run the measured scripts once beforehand.
 """
-from __future__ import annotations
-
 import argparse
 import json
 import os

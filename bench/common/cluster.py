@@ -1,6 +1,4 @@
 """A local cluster, and a client whose progress is timed."""
-from __future__ import annotations
-
 import re
 import subprocess
 import tempfile

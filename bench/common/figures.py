@@ -1,6 +1,4 @@
 """Saves Matplotlib figures as reproducible SVG files."""
-from __future__ import annotations
-
 from pathlib import Path
 
 from matplotlib import pyplot, rc_context

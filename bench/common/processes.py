@@ -1,6 +1,4 @@
 """Child processes for the benchmarks."""
-from __future__ import annotations
-
 import contextlib
 import functools
 import os

@@ -1,6 +1,4 @@
 """Formats tables of text for result pages and for the terminal."""
-from __future__ import annotations
-
 from typing import Iterable, Sequence
 
 

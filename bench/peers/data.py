@@ -1,6 +1,4 @@
 """The data that all peers train on, as float32 features and int64 labels."""
-from __future__ import annotations
-
 import functools
 import re
 from pathlib import Path

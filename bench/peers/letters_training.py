@@ -1,6 +1,4 @@
 """Shared parts of the letters benchmarks: tensors, options and timing."""
-from __future__ import annotations
-
 import argparse
 import math
 import shlex

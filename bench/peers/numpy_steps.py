@@ -6,8 +6,6 @@ constant 1 at the end of each layer's input.
 
 usage: numpy_steps.py [NAME... | -]      names are WORKLOAD/VARIANT; `-` reads them from stdin
 """
-from __future__ import annotations
-
 from functools import partial
 
 import numpy as np

@@ -2,8 +2,6 @@
 
 A line is `NAME [SECONDS]`, or `?` to list all names.
 """
-from __future__ import annotations
-
 import sys
 import time
 from typing import Callable, Mapping

@@ -1,6 +1,4 @@
 """Learning rates over a whole training, by the number of its steps."""
-from __future__ import annotations
-
 import math
 
 

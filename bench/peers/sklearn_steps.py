@@ -3,8 +3,6 @@
 
 usage: sklearn_steps.py [NAME... | -]      `-` reads the names from stdin
 """
-from __future__ import annotations
-
 from functools import partial
 
 from sklearn.neural_network import MLPClassifier

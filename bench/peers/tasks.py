@@ -1,6 +1,4 @@
 """The kernel workloads that gradmill and its peers share."""
-from __future__ import annotations
-
 from typing import Callable, NamedTuple
 
 import data

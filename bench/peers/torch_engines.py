@@ -1,6 +1,4 @@
 """Two ways to take the same steps in PyTorch: with modules and autograd, or by hand."""
-from __future__ import annotations
-
 from typing import Protocol
 
 import torch

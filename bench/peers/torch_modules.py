@@ -1,6 +1,4 @@
 """PyTorch as most people write it: modules, autograd, an optimiser of torch.optim."""
-from __future__ import annotations
-
 import torch
 from torch import nn
 

@@ -5,8 +5,6 @@ One process trains every shard of a round from the round's weights and from zero
 `name value` lines; inf is a target that was not reached. `-` as the only argument reads lines of
 options from stdin instead.
 """
-from __future__ import annotations
-
 import argparse
 
 import torch

@@ -3,8 +3,6 @@
 
 usage: torch_steps.py [NAME... | -]      names are WORKLOAD/VARIANT; `-` reads them from stdin
 """
-from __future__ import annotations
-
 from functools import partial
 
 import torch

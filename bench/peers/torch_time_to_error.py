@@ -4,8 +4,6 @@
 Prints `name value` lines; inf is a target that was not reached. `-` as the only argument reads
 lines of options from stdin instead.
 """
-from __future__ import annotations
-
 import argparse
 
 import torch

@@ -1,6 +1,4 @@
 """The contents of the training and serving pages: each metric, and the baseline that it is compared with."""
-from __future__ import annotations
-
 from typing import NamedTuple
 
 

@@ -1,6 +1,4 @@
 """The benchmark environment: processor, compiler and versions."""
-from __future__ import annotations
-
 import os
 import platform
 import re

@@ -1,6 +1,4 @@
 """Renders the training and serving pages in bench/results from the JSON records beside them."""
-from __future__ import annotations
-
 import argparse
 import json
 from pathlib import Path

@@ -1,6 +1,4 @@
 """Plots the speed-ups, the learning curves and the throughput of concurrent jobs."""
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Mapping, Sequence
 

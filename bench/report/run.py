@@ -1,6 +1,4 @@
 """Runs the training and serving benchmarks, and writes their pages in bench/results."""
-from __future__ import annotations
-
 import argparse
 import datetime
 import json

@@ -1,6 +1,4 @@
 """A real cluster whose machines are network namespaces on one switch, with SeaweedFS as its store. It needs root."""
-from __future__ import annotations
-
 import contextlib
 import ctypes
 import os

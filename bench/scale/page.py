@@ -1,6 +1,4 @@
 """Renders scale.md from the records of the parts that have run."""
-from __future__ import annotations
-
 from statistics import geometric_mean
 from typing import Any, Iterator, Mapping, Optional, Sequence
 

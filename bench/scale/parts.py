@@ -1,6 +1,4 @@
 """The measurements. Each part returns a record that page.py renders."""
-from __future__ import annotations
-
 import functools
 import itertools
 import json

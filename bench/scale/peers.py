@@ -1,6 +1,4 @@
 """LightGBM, H2O-3 and Polars on one thread. The first two are imported on demand, because the tests run without them."""
-from __future__ import annotations
-
 import contextlib
 import io
 import socket

@@ -1,6 +1,4 @@
 """Plots the speed-up against nodes."""
-from __future__ import annotations
-
 from pathlib import Path
 
 from matplotlib import pyplot

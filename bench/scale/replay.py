@@ -1,6 +1,4 @@
 """Measures this machine's costs of receiving and storing blobs, and runs scale_replay with them."""
-from __future__ import annotations
-
 import hashlib
 import json
 import os

@@ -2,8 +2,6 @@
 
 Each part replaces its results in scale.json, from which scale.md, its plot and a table in the README are rendered.
 """
-from __future__ import annotations
-
 import argparse
 import json
 import os

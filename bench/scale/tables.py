@@ -1,6 +1,4 @@
 """Real tables from a directory, and synthetic tables of any size, whose sizes are samples of one distribution."""
-from __future__ import annotations
-
 import io
 import itertools
 from pathlib import Path

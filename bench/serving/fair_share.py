@@ -1,6 +1,4 @@
 """Compares the throughput of two concurrent prediction jobs whose batches differ in cost."""
-from __future__ import annotations
-
 import json
 import time
 from pathlib import Path

@@ -1,6 +1,4 @@
 """Measures the queueing time of a new job's first task while another job holds every slot."""
-from __future__ import annotations
-
 import json
 import statistics
 import time

@@ -1,6 +1,4 @@
 """Two models whose batches differ in cost, and rows for them."""
-from __future__ import annotations
-
 import itertools
 from pathlib import Path
 

@@ -1,6 +1,4 @@
 """The default recipe on the letters: error, time and the speed-up from a second node."""
-from __future__ import annotations
-
 from typing import Callable
 
 from bench.common.cluster import Cluster, Training

@@ -1,6 +1,4 @@
 """Interleaved kernel benchmarks of gradmill and its peers."""
-from __future__ import annotations
-
 import functools
 import json
 import statistics

@@ -1,6 +1,4 @@
 """Time to a validation error: our client on two nodes, and PyTorch's fastest recipe."""
-from __future__ import annotations
-
 import math
 import statistics
 from contextlib import ExitStack

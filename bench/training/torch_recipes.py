@@ -1,6 +1,4 @@
 """Candidate PyTorch recipes for the letters. The fastest to reach each error is reported."""
-from __future__ import annotations
-
 from typing import NamedTuple
 
 ALL_ROWS, ROUNDS = "torch_time_to_error.py", "torch_rounds.py"

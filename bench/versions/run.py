@@ -2,8 +2,6 @@
 
 The versions take turns. Each line has their medians and ranges; a difference within the ranges is noise.
 """
-from __future__ import annotations
-
 import argparse
 import math
 import os

@@ -2,8 +2,6 @@
 
 For comparison, it applies split conformal prediction to scikit-learn's gradient boosting.
 """
-from __future__ import annotations
-
 import argparse
 import os
 import subprocess

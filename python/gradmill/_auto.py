@@ -1,7 +1,5 @@
 """Estimators that choose their preprocessing and hyperparameters from the data."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Training, prediction and saving, as shared by the Auto estimators."""
 
-from __future__ import annotations
-
 import os
 import sys
 import warnings

@@ -54,7 +54,7 @@ class Diagnostic(str):
     column: str | None
     remedy: dict[str, Any]
 
-    def __new__(cls, text: str, code: str = "", column: str | None = None) -> "Diagnostic":
+    def __new__(cls, text: str, code: str = "", column: str | None = None) -> Diagnostic:
         """Create a diagnostic without a remedy."""
         self = super().__new__(cls, text)
         self.code, self.column, self.remedy = code, column, {}

@@ -53,7 +53,7 @@ def blame_input(context: str, needed_bytes: int = 0) -> Iterator[None]:
     """
     try:
         yield
-    except (InvalidInputError, UnavailableError):
+    except InvalidInputError, UnavailableError:
         raise
     except Exception as error:
         wanted_memory = _is_failed_allocation(error)
@@ -75,6 +75,6 @@ def _can_allocate(count: int) -> bool:
         with ExitStack() as blocks:  # Linux refuses one mapping that exceeds the machine's memory.
             for _ in range(0, count, _BLOCK_BYTES):
                 blocks.enter_context(mmap.mmap(-1, _BLOCK_BYTES, mmap.MAP_PRIVATE))
-    except (OSError, MemoryError):
+    except OSError, MemoryError:
         return False
     return True

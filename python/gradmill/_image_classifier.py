@@ -1,7 +1,5 @@
 """Image classification by transfer learning, or with a small CNN."""
 
-from __future__ import annotations
-
 import os
 import sys
 from pathlib import Path

@@ -99,7 +99,7 @@ def match_targets(
 ) -> tuple[NDArray[Any], NDArray[np.intp]]:
     """Apply `match_classes` to each target of a multi-label model, giving (n_targets, 2) arrays."""
     columns = [None] * len(labels) if targets is None else list(targets.T)
-    classes, positions = zip(*map(match_classes, labels, columns), strict=True)
+    classes, positions = zip(*map(match_classes, labels, columns, strict=True), strict=True)
     return np.stack(classes), np.stack(positions)
 
 

@@ -1,7 +1,5 @@
 """Multilayer perceptrons with scikit-learn's interface."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any, ClassVar, Self
 

@@ -1,7 +1,5 @@
 """What the MLP estimators share: input validation, initial weights and the calls into C++."""
 
-from __future__ import annotations
-
 import warnings
 from abc import ABC, abstractmethod
 from itertools import pairwise

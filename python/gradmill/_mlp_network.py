@@ -1,18 +1,16 @@
 """The records that the extension's networks read and write; see gradmill/network_types.h."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from itertools import pairwise
-from typing import Any, NamedTuple, TypeAlias
+from typing import Any, NamedTuple
 
 import numpy as np
 from numpy.typing import NDArray
 
 from gradmill import _core
 
-Array: TypeAlias = NDArray[Any]
-Network: TypeAlias = _core.Network32 | _core.Network64
+type Array = NDArray[Any]
+type Network = _core.Network32 | _core.Network64
 
 
 class Data(NamedTuple):

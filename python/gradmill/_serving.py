@@ -43,7 +43,7 @@ class Server:
         if os.getpid() == self._owner:  # A forked child also runs the exit handlers.
             self._resources.close()
 
-    def __enter__(self) -> "Server":
+    def __enter__(self) -> Server:
         return self
 
     def __exit__(self, *_: object) -> None:

@@ -1,7 +1,5 @@
 """Reads arrays, records, pandas frames and Arrow streams, without importing pandas or pyarrow."""
 
-from __future__ import annotations
-
 import os
 import sys
 from collections.abc import Callable, Iterable, Mapping, Sequence

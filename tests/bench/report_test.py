@@ -1,7 +1,5 @@
 #!/usr/bin/env python3
 """Tests how the benchmark pages compare results, and that the committed pages match their records."""
-from __future__ import annotations
-
 import json
 import sys
 import tempfile

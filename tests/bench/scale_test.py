@@ -1,7 +1,5 @@
 #!/usr/bin/env python3
 """Tests scripts/bench --scale on small tables, without the peers. No assertion depends on the machine's speed."""
-from __future__ import annotations
-
 import os
 import sys
 import tempfile

@@ -74,7 +74,7 @@ def is_damaged(file: IO[bytes]) -> bool:
         file.seek(_LENGTH.size)
         if file.read(len(_CHECKSUM_PREFIX)) != _CHECKSUM_PREFIX:
             return bool(header["__metadata__"]["format"] != "gradmill 6")
-    except (KeyError, TypeError, ValueError, struct.error):
+    except KeyError, TypeError, ValueError, struct.error:
         return True
     return file.read(_CHECKSUM_DIGITS) != _checksum(iter(lambda: file.read(1 << 20), b""))
 

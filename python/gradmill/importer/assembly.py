@@ -158,7 +158,7 @@ def _sample_items(kind: str) -> list[bytes]:
 
 
 def _verify(
-    network: Network, original: "Original", configuration: Configuration, item: bytes
+    network: Network, original: Original, configuration: Configuration, item: bytes
 ) -> float:
     """Compare both implementations, including preprocessing, and return the relative difference."""
     expected = pool(original.run(item), configuration.pooling, configuration.normalize)

@@ -61,7 +61,7 @@ def build(source: Source, height: int, width: int) -> bytes:
     return graph.serialize([1, 3, height, width], [1, 1, config["hidden_size"]])
 
 
-def _embeddings(graph: "_Graph", config: dict[str, Any], height: int, width: int) -> str:
+def _embeddings(graph: _Graph, config: dict[str, Any], height: int, width: int) -> str:
     """Add the class token and one token per patch, with their positions: [1, tokens, features]."""
     features, patch = config["hidden_size"], config["patch_size"]
     side = config["image_size"] // patch
@@ -84,7 +84,7 @@ def _embeddings(graph: "_Graph", config: dict[str, Any], height: int, width: int
     return graph.node("Concat", graph.constant(class_token), patch_tokens, axis=1)
 
 
-def _layer(graph: "_Graph", config: dict[str, Any], name: str, tokens: str, is_last: bool) -> str:
+def _layer(graph: _Graph, config: dict[str, Any], name: str, tokens: str, is_last: bool) -> str:
     """Add a transformer layer. The last layer computes only the class token."""
     features, heads = config["hidden_size"], config["num_attention_heads"]
     hidden = int(features * config["mlp_ratio"])

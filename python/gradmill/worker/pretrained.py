@@ -60,7 +60,7 @@ class ModelOperations:
         whole = bool(request.header.get("whole"))
         return _frame_of(self._loaded().embed_batch(_items_of(request), whole))
 
-    def _loaded(self) -> "Network":
+    def _loaded(self) -> Network:
         if self._network is None:
             raise RuntimeError("no model is loaded")
         return self._network
@@ -102,7 +102,7 @@ def runtime_fingerprint(*packages: str) -> str:
     return f"{', '.join(libraries)}, {os.uname().machine} {cpu}"
 
 
-def _frame_of(outputs: list["Output"]) -> Frame:
+def _frame_of(outputs: list[Output]) -> Frame:
     warning = outputs[0].warning  # An item with a warning is alone in its request.
     payload = b"".join(output.values.tobytes() for output in outputs)
     return Frame({"warning": warning} if warning else {}, payload)
