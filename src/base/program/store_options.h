@@ -1,4 +1,4 @@
-// The options that locate a cluster's store, shared by `coordinator`, `backup` and `restore`.
+// The options that locate a cluster's store, and the buckets that its jobs may use.
 #pragma once
 
 #include <array>
@@ -24,6 +24,17 @@ inline void add_store_options(CommandLine& line) {
               "DIR",
               std::nullopt,
               "directory or s3://BUCKET[/PREFIX] for data and models; required with --database");
+}
+
+inline void add_bucket_rule_options(CommandLine& line) {
+  line.option("--allow-read",
+              "LIST",
+              std::nullopt,
+              "s3://BUCKET[/PREFIX] URLs below which jobs may read data")
+      .option("--allow-write",
+              "LIST",
+              std::nullopt,
+              "s3://BUCKET[/PREFIX] URLs below which jobs may write predictions");
 }
 
 }  // namespace gradmill::program

@@ -14,6 +14,7 @@
 #include "base/processors.h"
 #include "base/program/arguments.h"
 #include "base/program/child_process.h"
+#include "base/program/store_options.h"
 #include "base/program/thread_options.h"
 #include "client/commands/cluster_bootstrap.h"
 #include "client/commands/local_node.h"
@@ -35,7 +36,7 @@ std::string port_or(const std::optional<std::uint16_t>& requested, std::uint16_t
 }
 
 std::string host_in_url(const std::string& host) {
-  return host.find(':') == std::string::npos ? host : '[' + host + ']';
+  return !host.contains(':') ? host : '[' + host + ']';
 }
 
 /// Returns the address to listen on. A public name may resolve to a NAT gateway or, on the machine
@@ -44,7 +45,7 @@ std::string listening_host(const std::string& host) {
   if (is_loopback(host)) {
     return host;
   }
-  return host.find(':') == std::string::npos ? "0.0.0.0" : "::";
+  return !host.contains(':') ? "0.0.0.0" : "::";
 }
 
 std::vector<std::string> coordinator_arguments(const UpRequest& request,
@@ -224,15 +225,8 @@ std::optional<Request> parse_up(const std::vector<std::string>& words) {
               "DIR",
               "",
               "directory for data, jobs and models (default: ~/.local/state/gradmill)")
-      .option("--allow-read",
-              "LIST",
-              std::nullopt,
-              "s3://BUCKET[/PREFIX] URLs below which jobs may read data")
-      .option("--allow-write",
-              "LIST",
-              std::nullopt,
-              "s3://BUCKET[/PREFIX] URLs below which jobs may write predictions")
       .flag("--no-open", "do not open the web UI in a browser");
+  program::add_bucket_rule_options(line);
   add_coordinator_option(line);
   add_common_options(line);
   const std::optional<program::Arguments> given = line.parse(words);

@@ -42,15 +42,8 @@ void add_http_options(program::CommandLine& line) {
 }
 
 void add_bucket_options(program::CommandLine& line) {
-  line.option("--allow-read",
-              "LIST",
-              std::nullopt,
-              "s3://BUCKET[/PREFIX] URLs below which jobs may read data")
-      .option("--allow-write",
-              "LIST",
-              std::nullopt,
-              "s3://BUCKET[/PREFIX] URLs below which jobs may write predictions")
-      .option("--s3-profile",
+  program::add_bucket_rule_options(line);
+  line.option("--s3-profile",
               "NAME",
               std::nullopt,
               "AWS profile for those URLs (default: the same settings as for --blobs)")
