@@ -164,7 +164,7 @@ Activity Replay::collect_result(Node& node, TaskResult& result) {
   std::uint64_t relayed = result.output.ref.bytes;
   std::vector<Activity> uploads;
   for (const bool is_direct = has_s3() && !are_inline(result.payloads);
-       Payload & payload : result.payloads) {
+       Payload& payload : result.payloads) {
     Blob& blob = payload.blob;
     if (is_direct) {
       blob = job_.lend(blob);

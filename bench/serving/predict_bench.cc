@@ -222,7 +222,7 @@ void while_training(const Print& print) {
 
 int run(const std::vector<std::string>& keys) {
   const Print print = [&](const std::string& key, double value) {
-    if (keys.empty() || std::find(keys.begin(), keys.end(), key) != keys.end()) {
+    if (keys.empty() || std::ranges::contains(keys, key)) {
       static_cast<void>(std::printf("%s %.6g\n", key.c_str(), value));
       static_cast<void>(std::fflush(stdout));
     }

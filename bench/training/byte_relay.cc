@@ -112,7 +112,7 @@ bool ByteRelay::pass(int from, int to, Connection& connection, bool from_coordin
   const std::string_view chunk(buffer.data(), static_cast<std::size_t>(got));
   if (from_coordinator && connection.start.size() < kStart) {
     connection.start += chunk.substr(0, kStart - connection.start.size());
-    connection.beats = connection.start.find("heartbeat") != std::string::npos;
+    connection.beats = connection.start.contains("heartbeat");
   }
   connection.bytes += chunk.size();
   for (std::size_t sent = 0; sent < chunk.size();) {

@@ -183,7 +183,7 @@ int run(const std::vector<std::string>& keys) {
       {"durability_cost", durability_cost},
       {"heartbeat_cost", heartbeat_cost}};
   for (const auto& [key, measurement] : measurements) {
-    if (keys.empty() || std::find(keys.begin(), keys.end(), key) != keys.end()) {
+    if (keys.empty() || std::ranges::contains(keys, key)) {
       static_cast<void>(std::printf("%s %.6g\n", key.c_str(), measurement()));
       static_cast<void>(std::fflush(stdout));
     }

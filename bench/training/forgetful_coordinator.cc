@@ -74,7 +74,6 @@ int serve(const std::vector<std::string>& words) {
 }  // namespace gradmill::coordinator
 
 int main(int argc, char** argv) {
-  return gradmill::program::run_program("coordinator", [&] {
-    return gradmill::coordinator::serve({argv + 1, argv + argc});
-  });
+  return gradmill::program::run_program(
+      "coordinator", [&] { return gradmill::coordinator::serve({argv + 1, argv + argc}); });
 }

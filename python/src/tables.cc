@@ -94,9 +94,8 @@ template <auto Method>
 PredictionResult run_on_items(const Model& model,
                               const std::vector<InputItem>& items,
                               int threads) {
-  return run_interruptible([&](const std::stop_token& stop) {
-    return (model.*Method)(items, {threads, stop});
-  });
+  return run_interruptible(
+      [&](const std::stop_token& stop) { return (model.*Method)(items, {threads, stop}); });
 }
 
 Model import_pretrained(const std::string& source) {

@@ -9,7 +9,7 @@
 namespace gradmill {
 
 std::string Address::text() const {
-  const bool is_v6 = host.find(':') != std::string::npos;
+  const bool is_v6 = host.contains(':');
   return (is_v6 ? "[" + host + "]:" : host + ":") + std::to_string(port);
 }
 
@@ -29,8 +29,7 @@ std::optional<Address> parse_address(std::string_view text) {
 
 std::string_view without_brackets(std::string_view host) {
   const bool has_brackets = host.size() > 2 && host.front() == '[' && host.back() == ']';
-  return has_brackets && host.find(':') != std::string_view::npos ? host.substr(1, host.size() - 2)
-                                                                  : host;
+  return has_brackets && host.contains(':') ? host.substr(1, host.size() - 2) : host;
 }
 
 bool is_loopback(const std::string& host) {

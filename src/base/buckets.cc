@@ -33,9 +33,8 @@ S3Url S3Url::parse(std::string_view url) {
                 "belong in the AWS_* variables");
   const std::string segments = '/' + parts.key;
   const std::string closed = segments + '/';
-  require_input(segments.find("//") == std::string::npos &&
-                    closed.find("/./") == std::string::npos &&
-                    closed.find("/../") == std::string::npos && !has_controls(parts.key),
+  require_input(!segments.contains("//") && !closed.contains("/./") && !closed.contains("/../") &&
+                    !has_controls(parts.key),
                 plain_line(url) +
                     ": expected s3://BUCKET[/PREFIX] without '//', '.', '..' or control "
                     "characters");
@@ -84,9 +83,8 @@ std::vector<ObjectVersion> list_objects(Buckets& buckets,
   if (objects.empty()) {
     throw Error(ErrorCode::kNotFound,
                 plain_line(url) + ": no such object, and no objects below it; " +
-                    (url.find('*') == std::string::npos
-                         ? "check the name"
-                         : "wildcards are not supported, so name the prefix"));
+                    (!url.contains('*') ? "check the name"
+                                        : "wildcards are not supported, so name the prefix"));
   }
   return objects;
 }

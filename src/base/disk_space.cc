@@ -15,12 +15,12 @@ std::optional<DiskSpace> measured_space(int result, const struct statvfs& disk) 
 }  // namespace
 
 std::optional<DiskSpace> disk_space(const std::string& path) {
-  struct statvfs disk {};
+  struct statvfs disk{};
   return measured_space(::statvfs(path.c_str(), &disk), disk);
 }
 
 std::optional<DiskSpace> disk_space(const Descriptor& file) {
-  struct statvfs disk {};
+  struct statvfs disk{};
   return measured_space(::fstatvfs(file.get(), &disk), disk);
 }
 

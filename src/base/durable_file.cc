@@ -63,7 +63,7 @@ std::string parent_directory(const std::string& path) {
 
 /// Returns the result of lstat(), or nullopt on failure.
 std::optional<struct stat> status_of(const std::string& path) {
-  struct stat status {};
+  struct stat status{};
   return ::lstat(path.c_str(), &status) == 0 ? std::optional(status) : std::nullopt;
 }
 
@@ -108,7 +108,7 @@ bool copy_permissions(int fd, const std::string& path, const struct stat& old) {
 /// Returns whether `path` is in /proc, where /dev/stdout and /dev/fd lead. Such a link refers to an
 /// open file, and replacing that file would lose its past and future output.
 bool is_in_procfs(const std::string& path) {
-  struct statfs system {};
+  struct statfs system{};
   return ::statfs(parent_directory(path).c_str(), &system) == 0 &&
          system.f_type == PROC_SUPER_MAGIC;
 }
@@ -118,7 +118,7 @@ bool is_in_procfs(const std::string& path) {
 /// passes the status that it acts on, to avoid a race.
 bool is_untrusted(const std::string& path, const struct stat& own) {
   constexpr mode_t kShared = S_ISVTX | S_IWOTH;
-  struct stat directory {};
+  struct stat directory{};
   return ::stat(parent_directory(path).c_str(), &directory) == 0 &&
          (directory.st_mode & kShared) == kShared && own.st_uid != ::geteuid() &&
          own.st_uid != directory.st_uid;
@@ -128,7 +128,7 @@ bool is_untrusted(const std::string& path, const struct stat& own) {
 /// follow. Reads the owner and the target through one descriptor, to avoid a race.
 std::string target_of(const std::string& path) {
   const Descriptor link(::open(path.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC));
-  struct stat status {};
+  struct stat status{};
   if (link.get() < 0 || ::fstat(link.get(), &status) != 0 || !S_ISLNK(status.st_mode) ||
       is_untrusted(path, status) || (::stat(path.c_str(), &status) != 0 && errno == ELOOP)) {
     return "";
@@ -150,7 +150,7 @@ std::string destination_problem(const std::string& path, const std::optional<str
 /// Returns why renaming over the regular file `path` would fail, or an empty string.
 std::string rename_problem(const std::string& path) {
   constexpr std::uint64_t kMountRoot = 0x2000;  // STATX_ATTR_MOUNT_ROOT, from Linux 5.8 on.
-  struct statx status {};
+  struct statx status{};
   if (::statx(AT_FDCWD, path.c_str(), AT_SYMLINK_NOFOLLOW, 0, &status) == 0 &&
       (status.stx_attributes & kMountRoot) != 0) {
     return "it is a mount point";
@@ -242,7 +242,7 @@ std::string read_file(const std::string& path,
   if (file.get() < 0) {
     throw invalid_input(path + ": cannot be read: " + reason());
   }
-  struct stat status {};
+  struct stat status{};
   if (::fstat(file.get(), &status) != 0 || !S_ISREG(status.st_mode)) {
     throw invalid_input(path + ": is not a regular file");
   }

@@ -61,7 +61,7 @@ SharedBytes map_descriptor(Descriptor file, std::size_t size) {
 SharedBytes map_file(const std::string& path) {
   // O_NONBLOCK, so that a FIFO without a writer is refused rather than waited for.
   if (Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK)); file.get() >= 0) {
-    struct stat status {};
+    struct stat status{};
     if (::fstat(file.get(), &status) != 0 || !S_ISREG(status.st_mode)) {
       throw invalid_input(path + ": is not a regular file");
     }

@@ -26,7 +26,7 @@ std::uint64_t usable_memory() {
   auto bytes = static_cast<std::uint64_t>(::sysconf(_SC_PHYS_PAGES) * ::sysconf(_SC_PAGESIZE));
   std::ifstream groups("/proc/self/cgroup");
   for (std::string line; std::getline(groups, line);) {
-    if (line.starts_with("0::") || line.find(":memory:") != std::string::npos) {
+    if (line.starts_with("0::") || line.contains(":memory:")) {
       bytes = std::min(bytes, memory_limit("/sys/fs/cgroup", line.substr(line.find(":/") + 1)));
     }
   }

@@ -35,8 +35,7 @@ int usable_processors() {
                        : static_cast<int>(std::thread::hardware_concurrency());
   std::ifstream groups("/proc/self/cgroup");
   for (std::string line; std::getline(groups, line);) {
-    if (line.starts_with("0::") || line.find(":cpu,") != std::string::npos ||
-        line.find(":cpu:") != std::string::npos) {
+    if (line.starts_with("0::") || line.contains(":cpu,") || line.contains(":cpu:")) {
       const std::string group = line.substr(line.find(":/") + 1);
       processors =
           std::min(processors, processor_quota("/sys/fs/cgroup", group).value_or(processors));

@@ -13,7 +13,7 @@ std::unique_ptr<BlobStore> open_blob_store(const std::string& location) {
   if (location.starts_with(kS3Scheme)) {
     return open_s3_store(make_s3_config(location, std::getenv));
   }
-  if (location.empty() || location.find("://") != std::string::npos) {
+  if (location.empty() || location.contains("://")) {
     throw invalid_input(
         "the blob store must be a directory or s3://BUCKET[/PREFIX]; "
         "set AWS_ENDPOINT_URL to select an S3-compatible service");

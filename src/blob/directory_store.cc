@@ -51,7 +51,7 @@ bool is_temporary_file(const fs::path& path) {
 }
 
 std::optional<struct stat> regular_file_status(const fs::path& path) {
-  struct stat status {};
+  struct stat status{};
   if (::stat(path.c_str(), &status) != 0 && errno != ENOENT) {
     throw_file_error("read a file", path);
   }
@@ -157,7 +157,7 @@ class DirectoryStore final : public BlobStore {
     if (file.get() < 0 && errno == ENOENT) {
       return std::nullopt;
     }
-    struct stat status {};
+    struct stat status{};
     if (file.get() < 0 || ::fstat(file.get(), &status) != 0) {
       throw_file_error("read a file", path);
     }

@@ -11,9 +11,8 @@ std::string S3Config::bucket_url(const std::string& region) const {
     return aws.endpoint + '/' + bucket;
   }
   // Amazon prefers the bucket in the host name, but its certificate does not cover further dots.
-  return bucket.find('.') == std::string::npos
-             ? fmt::format("https://{}.s3.{}.amazonaws.com", bucket, region)
-             : fmt::format("https://s3.{}.amazonaws.com/{}", region, bucket);
+  return !bucket.contains('.') ? fmt::format("https://{}.s3.{}.amazonaws.com", bucket, region)
+                               : fmt::format("https://s3.{}.amazonaws.com/{}", region, bucket);
 }
 
 S3Config make_s3_config(std::string_view location, const Environment& environment) {

@@ -41,8 +41,7 @@ std::string percent_encoded(std::string_view text, std::string_view unreserved =
   std::string encoded;
   for (const char c : text) {
     const auto byte = static_cast<unsigned char>(c);
-    const bool is_kept =
-        (byte < 0x80 && std::isalnum(byte) != 0) || unreserved.find(c) != std::string_view::npos;
+    const bool is_kept = (byte < 0x80 && std::isalnum(byte) != 0) || unreserved.contains(c);
     encoded += is_kept ? std::string(1, c) : fmt::format("%{:02X}", byte);
   }
   return encoded;

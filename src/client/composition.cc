@@ -156,9 +156,8 @@ int run_client(int argc, char** argv) {
   const InvokedAs invoked_as = argc > 0 && std::filesystem::path(argv[0]).filename() == "gradmill"
                                    ? InvokedAs::kGradmill
                                    : InvokedAs::kClient;
-  return program::run_program(program_name(), [&] {
-    return run_program({argv + 1, argv + argc}, invoked_as);
-  });
+  return program::run_program(program_name(),
+                              [&] { return run_program({argv + 1, argv + argc}, invoked_as); });
 }
 
 }  // namespace gradmill::client

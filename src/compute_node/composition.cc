@@ -218,9 +218,8 @@ int parse_and_serve(const std::vector<std::string>& words) {
 }  // namespace
 
 int run_compute_node(int argc, char** argv) {
-  return program::run_program("compute_node", [&] {
-    return parse_and_serve({argv + 1, argv + argc});
-  });
+  return program::run_program("compute_node",
+                              [&] { return parse_and_serve({argv + 1, argv + argc}); });
 }
 
 }  // namespace gradmill::node

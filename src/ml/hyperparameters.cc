@@ -196,7 +196,7 @@ std::string api_name(std::string_view key) {
 }
 
 bool Hyperparameter::applies_to(Optimizer optimizer) const {
-  return std::find(optimizers.begin(), optimizers.end(), optimizer) != optimizers.end();
+  return std::ranges::contains(optimizers, optimizer);
 }
 
 double Hyperparameter::get(const TrainingConfig& rule) const {

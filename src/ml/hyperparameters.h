@@ -69,7 +69,7 @@ struct Hyperparameter {
 struct ServerHyperparameter {
   /// The hyperparameter's name in serialised data, which must never change.
   std::string_view name;
-  double ServerRule::*field;
+  double ServerRule::* field;
   NumberRange range;
   /// The default values, indexed by ServerOptimizer. std::nullopt means that the optimiser does not
   /// use the hyperparameter, whose value must then be 0.

@@ -25,9 +25,7 @@ MemberKinds& member_kinds() {
 
 RowsView RowsView::slice(std::size_t first, std::size_t count) const {
   return std::visit(
-      [&](const auto* start) {
-        return RowsView{count, features, start + first * features};
-      },
+      [&](const auto* start) { return RowsView{count, features, start + first * features}; },
       values);
 }
 
@@ -87,7 +85,7 @@ std::vector<MemberGroup> group_members(std::span<const WeightedMember> members) 
     ++group.count;
     group.weight += weight;
   }
-  for (const double total = total_weight(members); MemberGroup & group : groups) {
+  for (const double total = total_weight(members); MemberGroup& group : groups) {
     group.weight /= total;
   }
   return groups;

@@ -112,10 +112,10 @@ Diagnostics interpret_columns(table::Table& table, const Signature& signature) {
       }
       table::interpret_feature(column, *found->second, header);
       report(date_order_warning(column, *found->second));
-    } else if (std::ranges::count(signature.text_columns, column.name) > 0) {
+    } else if (std::ranges::contains(signature.text_columns, column.name)) {
       column.restore_text();
     } else if (signature.labels.empty() && header.target_classes.empty() &&
-               std::ranges::count(header.targets, column.name) > 0) {
+               std::ranges::contains(header.targets, column.name)) {
       if (!overrides_decimal) {
         report(table::apply_training_decimal(column, header));
       }

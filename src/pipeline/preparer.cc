@@ -56,8 +56,8 @@ class DataPreparer final : public job::Preparer {
     if (plan.backbone) {
       EncodedTable encoded = encode_table(
           {manifest, options, files, plan.backbone_info.embedding, plan.backbone}, runner);
-      ItemEmbeddings embeddings = embed_items(
-          plan, [&] { return table_texts(encoded); }, cache_, runner);
+      ItemEmbeddings embeddings =
+          embed_items(plan, [&] { return table_texts(encoded); }, cache_, runner);
       return make_text_training_job(
           std::move(encoded), options, std::move(embeddings), runner.loader());
     }

@@ -205,8 +205,7 @@ class JobCreator {
       versions_[name] = file.version;
       stored_[name] = std::move(file.content);
     }
-    if (stored_.contains(path) && path.find("idx3") != std::string::npos &&
-        !table::label_file_paths(path).empty()) {
+    if (stored_.contains(path) && path.contains("idx3") && !table::label_file_paths(path).empty()) {
       open_label_file(path);
     }
   }

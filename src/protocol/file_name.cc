@@ -34,7 +34,7 @@ void check_file_name(std::string_view name) {
   }
   const std::string path = '/' + std::string(name) + '/';
   for (const char* const component : {"//", "/./", "/../"}) {
-    if (path.find(component) != std::string::npos) {
+    if (path.contains(component)) {
       throw invalid("use a relative path without '..', '.' or empty components");
     }
   }

@@ -36,12 +36,8 @@ std::vector<BlobRef> JobSpecification::blobs() const {
                         all.insert(all.end(), job.validation.begin(), job.validation.end());
                         add({job.initial_weights, job.table.backbone, job.table.schema});
                       },
-                      [&](const SourcePlan& job) {
-                        add({job.manifest, job.backbone});
-                      },
-                      [&](const PredictionPlan& job) {
-                        add({job.row_details, job.source});
-                      }},
+                      [&](const SourcePlan& job) { add({job.manifest, job.backbone}); },
+                      [&](const PredictionPlan& job) { add({job.row_details, job.source}); }},
              plan);
   if (const EnsemblePlan* const job = ensemble()) {
     all.insert(all.end(), job->cell_sums.begin(), job->cell_sums.end());
@@ -73,7 +69,7 @@ ml::HyperparameterValues hyperparameters(const JobSpecification& specification,
       (learners.empty() ? specification.learner() : learners.front())->hyperparameters();
   for (const ml::LearnerPtr& learner : learners) {
     std::erase_if(all, [own = learner->hyperparameters()](const auto& entry) {
-      return std::ranges::count(own, entry) == 0;
+      return !std::ranges::contains(own, entry);
     });
   }
   if (const std::string& metric = specification.training().metric; !metric.empty()) {

@@ -42,7 +42,7 @@ void hash_payload(Payload& payload) {
   if (payload.blob.ref.digest == Digest{}) {
     payload.blob.ref.digest = sha256(*payload.blob.bytes);
   }
-  for (std::uint64_t offset = 0; BlobRef & slice : payload.slices) {
+  for (std::uint64_t offset = 0; BlobRef& slice : payload.slices) {
     if (slice.digest == Digest{}) {
       slice.digest = sha256(payload.blob.bytes->substr(offset, slice.bytes));
     }

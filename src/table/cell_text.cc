@@ -159,12 +159,12 @@ std::optional<double> parse_formatted_number(std::string_view field, char decima
     return std::nullopt;
   }
   field = formats::trimmed(field);
-  const bool is_percentage = field.find('%') != std::string_view::npos;
+  const bool is_percentage = field.contains('%');
   const bool is_parenthesized = take_parentheses(field);
   bool is_negative = is_parenthesized || take_minus(field);
   if (take_unit(field)) {
     is_negative = is_negative || take_minus(field) || take_parentheses(field);
-  } else if (is_parenthesized && field.find('.') == std::string_view::npos) {
+  } else if (is_parenthesized && !field.contains('.')) {
     return std::nullopt;  // (1) is more likely a footnote, and (1,5) an interval.
   }
   std::optional<std::string> plain = strip_thousands_separators(field, decimal);
@@ -257,7 +257,7 @@ void apply_na_values(Column& column, const TextFormat& format) {
       const std::string text = column.original_text(row);
       cell = is_missing_marker(text) ? string_cell(text) : cell;
     }
-    return std::ranges::count(markers, cell) > 0 ? Cell() : cell;
+    return std::ranges::contains(markers, cell) ? Cell() : cell;
   });
 }
 

@@ -189,7 +189,7 @@ std::optional<std::string_view> find_ambiguous_date(std::span<const std::string_
 }
 
 bool has_utc_offset(std::string_view format) {
-  return format.find("%z") != std::string_view::npos || format.ends_with("UTC");
+  return format.contains("%z") || format.ends_with("UTC");
 }
 
 std::string iso_text(double seconds, bool with_offset) {

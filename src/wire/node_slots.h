@@ -13,8 +13,8 @@ namespace gradmill::wire {
 
 /// Returns whether `filter` allows the node.
 [[nodiscard]] inline bool is_selected(const NodeStatus& node, const NodeFilter& filter) {
-  return filter.empty() || std::ranges::count(filter, node.node) > 0 ||
-         std::ranges::count(filter, node.name) > 0;
+  return filter.empty() || std::ranges::contains(filter, node.node) ||
+         std::ranges::contains(filter, node.name);
 }
 
 /// Returns the slots of the live nodes that `filter` allows, and at least 1.

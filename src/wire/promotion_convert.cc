@@ -30,7 +30,7 @@ VersionSummary version_summary_from(const ModelDetails& details) {
           .quality_warning = from_wire(details.quality_warning),
           .suspects_leak = details.suspects_leak,
           .is_optimistic =
-              std::ranges::count(details.warnings, "optimistic_validation", &Diagnostic::code) > 0};
+              std::ranges::contains(details.warnings, "optimistic_validation", &Diagnostic::code)};
 }
 
 gradmill::JobSpecification training_job_from(const GetJobResponse& job,

@@ -50,7 +50,7 @@ ssize_t send_some(int socket, std::string_view bytes, int descriptor) {
 WorkerLost lost_by(const std::string& ending) {
   for (const char* const sign :
        {"signal 9", "MemoryError", "bad_alloc", "memory allocation", "allocate memory"}) {
-    if (ending.find(sign) != std::string::npos) {
+    if (ending.contains(sign)) {
       return WorkerLost("ended with " + ending + " (probably out of memory)",
                         WorkerLost::Cause::kMemory);
     }

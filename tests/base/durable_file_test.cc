@@ -174,7 +174,7 @@ class Umask {
 };
 
 struct stat status_of(const std::string& file) {
-  struct stat status {};
+  struct stat status{};
   EXPECT_EQ(::lstat(file.c_str(), &status), 0) << file;
   return status;
 }

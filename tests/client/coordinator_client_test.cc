@@ -154,8 +154,7 @@ TEST_F(CoordinatorClientTest, RetryUploadsTheBlobAgain) {
 TEST_F(CoordinatorClientTest, RetriesSubmissionWhileBlobsAreEvicted) {
   const Blob data = make_blob("bytes");
   const auto submit = [&] {
-    link_.submit(
-        {}, [&](const std::string&) -> const Blob& { return data; }, "in doubt");
+    link_.submit({}, [&](const std::string&) -> const Blob& { return data; }, "in doubt");
   };
   inner_.evictions = 1;
   submit();
@@ -185,8 +184,7 @@ TEST_F(CoordinatorClientTest, TimeoutDependsOnMethodAndLongPollWait) {
 
 TEST_F(CoordinatorClientTest, LongPollSleepsOnlyWithoutAnUpdate) {
   const auto wait = [&](bool has_update) {
-    link_.long_poll(
-        &Service::followJob, [](auto&) {}, [&](const auto&) { return has_update; });
+    link_.long_poll(&Service::followJob, [](auto&) {}, [&](const auto&) { return has_update; });
   };
   wait(true);
   EXPECT_TRUE(timer_.pauses.empty());

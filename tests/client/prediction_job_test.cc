@@ -172,9 +172,7 @@ TEST_F(PredictionJobTest, DefaultBatchSizeIsCappedByTaskSize) {
   write_rows(wide + "\n");
   EXPECT_EQ(submit({}), 0);
   EXPECT_EQ(link_.specification.prediction()->batch_rows, 524U);
-  EXPECT_EQ(failure([&] {
-              return submit({"--batch-size", "525"});
-            }),
+  EXPECT_EQ(failure([&] { return submit({"--batch-size", "525"}); }),
             std::pair(ErrorCode::kInvalidInput,
                       std::string("--batch-size: 525 rows of 2000 features are too many; at most "
                                   "524 fit in a task")));
@@ -280,28 +278,20 @@ TEST_F(PredictionJobTest, OutputReportsIncompleteJob) {
 }
 
 TEST_F(PredictionJobTest, OutputRejectsInvalidPathClassAndJobKind) {
-  EXPECT_EQ(failure([&] {
-              return run({"job", "output", "j", "--output", "m.safetensors"});
-            }).first,
+  EXPECT_EQ(failure([&] { return run({"job", "output", "j", "--output", "m.safetensors"}); }).first,
             ErrorCode::kInvalidInput);
   link_.predicted = {predicted({3}, true)};
-  EXPECT_EQ(failure([&] {
-              return run({"job", "output", "j"});
-            }).second,
+  EXPECT_EQ(failure([&] { return run({"job", "output", "j"}); }).second,
             "a predicted class is out of range");
   link_.details.status.__isset.prediction = false;
-  EXPECT_EQ(failure([&] {
-              return run({"job", "output", "j"});
-            }),
+  EXPECT_EQ(failure([&] { return run({"job", "output", "j"}); }),
             std::pair(ErrorCode::kInvalidInput,
                       std::string("--output is required: job j trains a model; see gradmill job "
                                   "output --help")));
 }
 
 TEST_F(PredictionJobTest, SetChangesBatchSizeOfRunningJob) {
-  EXPECT_EQ(failure([&] {
-              return run({"job", "set", "j", "--batch-size", "7"});
-            }),
+  EXPECT_EQ(failure([&] { return run({"job", "set", "j", "--batch-size", "7"}); }),
             std::pair(ErrorCode::kInvalidInput, std::string("job j has already ended: succeeded")));
   link_.details.status.state = wire::JobState::RUNNING;
   EXPECT_EQ(run({"job", "set", "j", "--batch-size", "7"}), 0);
@@ -310,9 +300,7 @@ TEST_F(PredictionJobTest, SetChangesBatchSizeOfRunningJob) {
   EXPECT_EQ(run({"job", "set", "j", "--batch-size", "7", "--format", "json"}), 0);
   EXPECT_EQ(json(), (nlohmann::json{{"job_id", "j"}, {"batch_size", 7}}));
   link_.details.status.__isset.prediction = false;
-  EXPECT_EQ(failure([&] {
-              return run({"job", "set", "j", "--batch-size", "7"});
-            }),
+  EXPECT_EQ(failure([&] { return run({"job", "set", "j", "--batch-size", "7"}); }),
             std::pair(ErrorCode::kInvalidInput,
                       std::string("job j trains a model; only the batch size of prediction jobs "
                                   "can be changed")));
@@ -362,9 +350,7 @@ TEST_F(PredictionJobTest, ListShowAndFollowReportRowCounts) {
   EXPECT_EQ(run({"job", "show", "j", "--format", "json"}), 0);
   EXPECT_TRUE(json().at("accuracy").is_null());
   EXPECT_TRUE(json().at("misclassified").is_null());
-  EXPECT_EQ(failure([&] {
-              return run({"job", "show", "j", "--profile"});
-            }).first,
+  EXPECT_EQ(failure([&] { return run({"job", "show", "j", "--profile"}); }).first,
             ErrorCode::kInvalidInput);
 }
 
@@ -376,9 +362,7 @@ TEST_F(PredictionJobTest, OutputDetectsReusedJobId) {
   other.submitted_ms = 2000;
   link_.predicted = {first, other};
   EXPECT_EQ(
-      failure([&] {
-        return run({"job", "output", "j"});
-      }),
+      failure([&] { return run({"job", "output", "j"}); }),
       std::pair(ErrorCode::kNotFound, std::string("job j was deleted and its id was reused")));
 
   write_rows("1,2\n1,2\n1,2\n");

@@ -157,7 +157,7 @@ class SuspendedThreads {
  public:
   SuspendedThreads() {
     EXPECT_EQ(::pipe(ends_.data()), 0);
-    struct sigaction action {};
+    struct sigaction action{};
     action.sa_handler = [](int /*signal*/) {
       ++held_;
       pollfd released{ends_[0], POLLIN, 0};
@@ -194,7 +194,7 @@ class SuspendedThreads {
   inline static std::array<int, 2> ends_{};
   inline static std::atomic<int> held_ = 0;
   int count_ = 0;
-  struct sigaction before_ {};
+  struct sigaction before_{};
 };
 
 TEST(ParallelFor, DoesNotWaitForIdleWorkers) {

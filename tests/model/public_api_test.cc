@@ -85,9 +85,7 @@ TEST_F(PublicApi, RegressesOnAMatrixWithAnUnusedColumn) {
   const PredictionResult result = trained.predict(matrix);
   EXPECT_THAT(result.values, testing::Pointwise(testing::DoubleNear(1), targets));
   EXPECT_EQ(result.values, trained.predict(inputs).values);
-  EXPECT_THAT(([&] {
-                return trained.predict(MatrixView{features, 4});
-              }),
+  EXPECT_THAT(([&] { return trained.predict(MatrixView{features, 4}); }),
               throws_error("expects 2"));
   EXPECT_THROW(static_cast<void>(trained.predict(Dataset())), Error);
 }
@@ -130,11 +128,8 @@ TEST_F(PublicApi, StopsBeforeItHasEncodedTheTable) {
   std::stop_source stop;
   stop.request_stop();
   options_.values["hidden"] = "60000,60000";  // Only a complete plan finds that this is too large.
-  EXPECT_THAT(
-      [&] {
-        return train(data_, options_, {1, stop.get_token()});
-      },
-      throws_error("interrupted"));
+  EXPECT_THAT([&] { return train(data_, options_, {1, stop.get_token()}); },
+              throws_error("interrupted"));
 }
 
 TEST_F(PublicApi, AFailingProgressCallbackDoesNotEndTheTraining) {

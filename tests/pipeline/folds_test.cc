@@ -17,7 +17,7 @@ namespace {
 class Folds : public testing::Test {
  protected:
   /// Creates rows_per_key[k] rows with the key k, and selects the key column with `option`.
-  void load(std::string table::SchemaOptions::*option, const std::vector<int>& rows_per_key) {
+  void load(std::string table::SchemaOptions::* option, const std::vector<int>& rows_per_key) {
     std::string text = "key,x,label\n";
     for (std::size_t key = 0; key < rows_per_key.size(); ++key) {
       for (int n = 0; n < rows_per_key[key]; ++n) {

@@ -52,14 +52,8 @@ using Changes = std::vector<std::pair<const char*, Change>>;
 TEST(JobDigest, ChangesWithEachField) {
   const Changes changes = {
       {"hidden units", [](auto& job) { job.rounds()->rule.topology.units[1] = 25; }},
-      {"layers",
-       [](auto& job) {
-         job.rounds()->rule.topology.units = {16, 24, 24, 26};
-       }},
-      {"units run together",
-       [](auto& job) {
-         job.rounds()->rule.topology.units = {162, 4, 26};
-       }},
+      {"layers", [](auto& job) { job.rounds()->rule.topology.units = {16, 24, 24, 26}; }},
+      {"units run together", [](auto& job) { job.rounds()->rule.topology.units = {162, 4, 26}; }},
       {"activation", [](auto& job) { job.rounds()->rule.activation = ml::Activation::kMlPy; }},
       {"precision", [](auto& job) { job.rounds()->rule.precision = ml::Precision::kDouble; }},
       {"eta", [](auto& job) { job.rounds()->rule.learning_rate = 0.00010000000000000002; }},
@@ -72,10 +66,7 @@ TEST(JobDigest, ChangesWithEachField) {
       {"tanh", [](auto& job) { job.rounds()->rule.activation = ml::Activation::kTanh; }},
       {"sigmoid", [](auto& job) { job.rounds()->rule.activation = ml::Activation::kSigmoid; }},
       {"optimizer", [](auto& job) { job.rounds()->rule.optimizer = ml::Optimizer::kSgd; }},
-      {"standardization",
-       [](auto& job) {
-         job.rounds()->rule.standardization = {{1}, {2}};
-       }},
+      {"standardization", [](auto& job) { job.rounds()->rule.standardization = {{1}, {2}}; }},
       {"early stop", [](auto& job) { job.rounds()->early_stop = 1; }},
       {"server optimizer",
        [](auto& job) { job.rounds()->server.optimizer = ml::ServerOptimizer::kMomentum; }},

@@ -60,12 +60,8 @@ std::string refusal(const JobSpecification& sound, const Change& change) {
 TEST(SpecificationCheck, AcceptsValidSpecifications) {
   const std::vector<Change> changes = {
       [](auto& /*job*/) {},
-      [](auto& job) {
-        job.rounds()->rule.topology.units = {2, 2};
-      },
-      [](auto& job) {
-        job.rounds()->rule.topology.units = {2, 65'536, 2};
-      },
+      [](auto& job) { job.rounds()->rule.topology.units = {2, 2}; },
+      [](auto& job) { job.rounds()->rule.topology.units = {2, 65'536, 2}; },
       [](auto& job) { job.rounds()->rule.activation = ml::Activation::kMlPy; },
       [](auto& job) { job.rounds()->rule.min_loss_change = 0; },
       [](auto& job) { job.rounds()->early_stop = 5; },
@@ -87,13 +83,9 @@ TEST(SpecificationCheck, NamesTheInvalidField) {
   const std::vector<std::pair<Change, std::string>> wrong = {
       {[](auto& job) { job.rounds()->rule.topology.units.assign(66, 2); },
        "the topology is outside the limits: "},
-      {[](auto& job) {
-         job.rounds()->rule.topology.units = {2, 65'537, 2};
-       },
+      {[](auto& job) { job.rounds()->rule.topology.units = {2, 65'537, 2}; },
        "the topology is outside the limits: "},
-      {[](auto& job) {
-         job.rounds()->rule.topology.units = {2, 20'000, 20'000, 2};
-       },
+      {[](auto& job) { job.rounds()->rule.topology.units = {2, 20'000, 20'000, 2}; },
        "the topology is outside the limits: "},
       {[](auto& job) { job.rounds()->rule.topology.units = {}; },
        "the topology is outside the limits: "},

@@ -177,7 +177,7 @@ void stall_store(const Injection& fault) {
 
 /// Sets a property of the object store, if there is one, for the duration of the fault.
 template <class T>
-void disturb_objects(const Injection& fault, T ObjectService::*property, T value) {
+void disturb_objects(const Injection& fault, T ObjectService::* property, T value) {
   if (std::optional<ObjectService>& service = fault.cluster.store.objects) {
     (*service).*property = value;
     fault.later([&service, property] { (*service).*property = ObjectService().*property; });
@@ -206,9 +206,8 @@ void resume_failed(Cluster& cluster, const std::string& id) {
 }
 
 void fail_and_resume(const Injection& fault) {
-  fault.post([fault](Scheduler& s, TimePoint now) {
-    return s.fail(fault.job, {"injected", ""}, now);
-  });
+  fault.post(
+      [fault](Scheduler& s, TimePoint now) { return s.fail(fault.job, {"injected", ""}, now); });
   fault.later([fault] { resume_failed(fault.cluster, fault.job); });
 }
 

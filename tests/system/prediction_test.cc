@@ -25,9 +25,8 @@ class Predictions : public testing::Test {
     const Ended trained = cluster_.train(short_job());
     ASSERT_EQ(trained.code, 0) << trained.err;
     error_ = json::parse(trained.out).at("validation_error").get<double>();
-    ASSERT_TRUE(eventually([&] {
-      return cluster_.client({"predict", "letters", "--row", kRow}).code == 0;
-    }));
+    ASSERT_TRUE(eventually(
+        [&] { return cluster_.client({"predict", "letters", "--row", kRow}).code == 0; }));
   }
 
   static constexpr const char* kRow = "2,8,3,5,1,8,13,0,6,6,10,8,0,8,0,8";

@@ -83,7 +83,7 @@ std::string_view write_point(std::string_view path) {
 }
 
 std::string_view sync_point(int fd, std::string_view path) {
-  struct stat status {};
+  struct stat status{};
   if (::fstat(fd, &status) == 0 && S_ISDIR(status.st_mode)) {
     return "sync-folder";
   }

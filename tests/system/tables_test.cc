@@ -176,11 +176,8 @@ TEST_F(Tables, SearchKeepsItsHashAndFinishedFitsAcrossCrashes) {
   }));
   cluster.node(0).signal(SIGKILL);
   cluster.restart_coordinator();
-  ASSERT_TRUE(eventually(
-      [&] {
-        return cluster.ask({"job", "list"}).at(0).at("round") >= 34;
-      },
-      std::chrono::seconds(60)))
+  ASSERT_TRUE(eventually([&] { return cluster.ask({"job", "list"}).at(0).at("round") >= 34; },
+                         std::chrono::seconds(60)))
       << client.err();
   cluster.restart_coordinator();
   EXPECT_GE(cluster.ask({"job", "list"}).at(0).at("round"), 34);

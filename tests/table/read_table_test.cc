@@ -319,9 +319,7 @@ TEST(ReadTable, JoinsHeaderlessFilesByPosition) {
   const TableFile narrow("5\n");
   EXPECT_THAT(column_strings(read_table(std::vector{first.path(), second.path()}), 0),
               ElementsAre("1", "3"));
-  EXPECT_THAT(error_of([&] {
-                return read_table(std::vector{first.path(), narrow.path()});
-              }),
+  EXPECT_THAT(error_of([&] { return read_table(std::vector{first.path(), narrow.path()}); }),
               EndsWith("has 1 column; the preceding files have 2"));
 }
 
@@ -636,9 +634,7 @@ TEST(ReadTable, DetectionDoesNotMaskMalformedInput) {
   EXPECT_THAT(error_for("[{\"a\": 1, \"b\": 2}]"), HasSubstr("is JSON"));
   const TableFile first("a,b\n1,2\n");
   const TableFile other("b,c\n4,3\n");
-  EXPECT_THAT(error_of([&] {
-                return read_table(std::vector{first.path(), other.path()});
-              }),
+  EXPECT_THAT(error_of([&] { return read_table(std::vector{first.path(), other.path()}); }),
               HasSubstr("has no column 'a'"));
 }
 

@@ -35,9 +35,7 @@ TEST(ZipArchive, RejectsCorruptionDuplicatesAndTooManyEntries) {
             "z: it has 1 arrays; at most 0 are allowed");
   archive[archive.find("body")] ^= 1;
   EXPECT_EQ(error_of([&] { return unzipped(archive); }), "z: 'a' is damaged");
-  EXPECT_EQ(error_of([&] {
-              return unzipped(write_zip({{"a", "1"}, {"a", "2"}}));
-            }),
+  EXPECT_EQ(error_of([&] { return unzipped(write_zip({{"a", "1"}, {"a", "2"}})); }),
             "z: it has 'a' twice");
 }
 

@@ -46,14 +46,8 @@ TEST(PredictionConvert, RowsAreChecked) {
        {"bytes were sent", [](Rows& r) { r.rows = 3; }},
        {"bytes were sent", [](Rows& r) { r.values.pop_back(); }},
        {"bytes were sent", [](Rows& r) { r.rows = r.features = 0x7FFFFFFF; }},
-       {"row 2",
-        [&](Rows& r) {
-          r.values = bytes_of({1, 2, nan, 4});
-        }},
-       {"row 1",
-        [&](Rows& r) {
-          r.values = bytes_of({1, -infinity, nan, 4});
-        }}},
+       {"row 2", [&](Rows& r) { r.values = bytes_of({1, 2, nan, 4}); }},
+       {"row 1", [&](Rows& r) { r.values = bytes_of({1, -infinity, nan, 4}); }}},
       [](const Rows& rows) { return rows_from(rows); });
 }
 
@@ -120,10 +114,7 @@ TEST(PredictionConvert, PredictionsOfAJobAreThoseThatWereAskedFor) {
        {"does not match the number of rows", [](auto& r) { r.rows = 1; }},
        {"does not match the number of rows", [](auto& r) { r.classes.pop_back(); }},
        {"does not match the number of rows", [](auto& r) { r.values.clear(); }},
-       {"not between 0 and 1",
-        [&](auto& r) {
-          r.values = bytes_of({0.5, infinity});
-        }}},
+       {"not between 0 and 1", [&](auto& r) { r.values = bytes_of({0.5, infinity}); }}},
       [&](const JobPredictionsResponse& response) {
         return job_predictions_from(JobPredictionsResponse(response), request, model_of(3));
       });

@@ -139,8 +139,8 @@ TEST(DescriptorOf, IsReadOnlyAndCopiesOnlySmallBlobs) {
   for (const std::size_t size : {100U, 16U << 20U}) {
     const SharedBytes bytes = cache.hold(share_bytes(std::string(size, 'x')));
     const Descriptor file = descriptor_of(bytes);
-    struct stat first {};
-    struct stat second {};
+    struct stat first{};
+    struct stat second{};
     ::fstat(file.get(), &first);
     ::fstat(descriptor_of(bytes).get(), &second);
     EXPECT_EQ(static_cast<std::size_t>(first.st_size), size);

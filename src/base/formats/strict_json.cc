@@ -62,7 +62,7 @@ class JsonValidator {
 
 json parse_strict_json(std::string_view text, const std::string& what) {
   // The parser treats NUL as the end of input and would ignore anything after it.
-  if (!text.starts_with('{') || text.find('\0') != std::string_view::npos) {
+  if (!text.starts_with('{') || text.contains('\0')) {
     throw invalid_input(what + " is not JSON");
   }
   JsonValidator guard(what);

@@ -41,7 +41,7 @@ std::vector<std::string> split(const std::string& value) {
 
 template <class T>
 void add_once(std::vector<T>& list, T value, const std::string& name, const std::string& text) {
-  if (std::find(list.begin(), list.end(), value) != list.end()) {
+  if (std::ranges::contains(list, value)) {
     throw invalid_input(name + ": " + in_quotes(text) + " is listed twice");
   }
   list.push_back(std::move(value));
@@ -61,7 +61,7 @@ T parse_bounded_integer(const std::string& name, const std::string& value, T min
 void check_names(const std::vector<std::string>& words, const std::string& program) {
   for (const std::string& word : words) {
     const std::string name = word.substr(0, word.find('='));
-    if (name.starts_with("--") && name.find('%') != std::string::npos) {
+    if (name.starts_with("--") && name.contains('%')) {
       throw invalid_input("unrecognised option " + in_quotes(name) + "; see " + program +
                           " --help");
     }
@@ -71,7 +71,7 @@ void check_names(const std::vector<std::string>& words, const std::string& progr
 /// Returns Boost's error message, unless formatting it could loop forever (see check_names()).
 std::string text_of(const po::error& error, const std::vector<std::string>& words) {
   const auto unsafe = std::find_if(words.begin(), words.end(), [](const std::string& word) {
-    return word.starts_with("--") && word.find('%') != std::string::npos;
+    return word.starts_with("--") && word.contains('%');
   });
   return unsafe == words.end() ? plain_line(error.what()) : "cannot parse " + in_quotes(*unsafe);
 }
@@ -137,7 +137,7 @@ std::chrono::milliseconds Arguments::duration(const std::string& name) const {
 const std::string& Arguments::choice(const std::string& name,
                                      std::span<const std::string_view> choices) const {
   const std::string& value = values_.at(name);
-  if (std::find(choices.begin(), choices.end(), value) != choices.end()) {
+  if (std::ranges::contains(choices, value)) {
     return value;
   }
   std::string expected;
@@ -163,7 +163,7 @@ Address Arguments::address(const std::string& name, const std::string& expected)
 Address Arguments::address(const std::string& name, std::uint16_t port) const {
   const std::string& value = text(name);
   const bool has_brackets = without_brackets(value) != value;
-  if (has_brackets || value.find(':') == std::string::npos) {
+  if (has_brackets || !value.contains(':')) {
     return {std::string(without_brackets(value)), port};
   }
   // Without brackets, a port cannot be distinguished from the last group of an IPv6 address.

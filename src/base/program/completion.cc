@@ -16,7 +16,7 @@ bool is_plain(const std::string& word) {
   constexpr std::string_view kPlain = "%+,-./:=@_";
   return !word.empty() && is_plain_text(word) && std::all_of(word.begin(), word.end(), [&](char c) {
     const auto byte = static_cast<unsigned char>(c);
-    return byte >= 0x80 || std::isalnum(byte) != 0 || kPlain.find(c) != std::string_view::npos;
+    return byte >= 0x80 || std::isalnum(byte) != 0 || kPlain.contains(c);
   });
 }
 

@@ -77,7 +77,7 @@ SettingMap settings_from_file(const std::string& path, const std::vector<std::st
     const std::string place = fmt::format("{}:{}", path, ++number);
     for (const po::option& item : parse_setting_line(line, place)) {
       const std::string& key = item.string_key;
-      if (std::find(keys.begin(), keys.end(), key) == keys.end()) {
+      if (!std::ranges::contains(keys, key)) {
         throw invalid_input(fmt::format("{}: unknown setting {}; {}",
                                         place,
                                         in_quotes(key),

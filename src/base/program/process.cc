@@ -165,7 +165,7 @@ void block_sighup() {
 }
 
 bool is_sighup_ignored() {
-  struct sigaction action {};
+  struct sigaction action{};
   return ::sigaction(SIGHUP, nullptr, &action) == 0 && action.sa_handler == SIG_IGN;
 }
 

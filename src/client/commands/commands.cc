@@ -305,9 +305,7 @@ std::vector<std::string*> input_paths(Request& request) {
                [&](ExplainRequest& explain) { return all(explain.tables, {&explain.model}); },
                [&](DescribeRequest& describe) { return all(describe.tables, {}); },
                [](ExportModelRequest& exported) { return Paths{&exported.model}; },
-               [](ImportModelRequest& imported) {
-                 return Paths{&imported.file, &imported.labels};
-               },
+               [](ImportModelRequest& imported) { return Paths{&imported.file, &imported.labels}; },
                [](PromoteModelRequest& promote) { return Paths{&promote.validation}; },
                [](CommonRequest&) { return Paths(); }},
       request);

@@ -296,8 +296,7 @@ int write_predictions(const JobOutputRequest& request,
                     program_name() + " file put");
   check_prediction_output(request.output);
   // Writing the rows again would ignore the job's own options. Embeddings have none.
-  if (plan.source ||
-      (job.__isset.output && job.status.prediction.output.find(".npy@") == std::string::npos)) {
+  if (plan.source || (job.__isset.output && !job.status.prediction.output.contains(".npy@"))) {
     return save_written_file(request, job, model, link, console);
   }
   std::string file;

@@ -69,7 +69,7 @@ Query list_jobs(const Arguments& given) {
   const auto limit = static_cast<std::uint32_t>(given.integer("--limit", 0, kMax));
   const std::string& state = given.text("--state");
   require_input(
-      !given.given("--state") || std::ranges::count(kJobStateNames, state) > 0,
+      !given.given("--state") || std::ranges::contains(kJobStateNames, state),
       fmt::format("--state: '{}' is not one of {}", state, fmt::join(kJobStateNames, ", ")));
   return [=](auto& link, auto& console, Format format) {
     std::vector<wire::JobSummary> jobs = find_jobs(link, state.empty() ? limit : 0);

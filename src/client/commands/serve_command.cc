@@ -184,8 +184,7 @@ std::vector<std::string> read_cors_origins(const program::Arguments& given) {
       origin.erase(origin.rfind(':'));
     }
     if (origin != "*" &&
-        (origin.find("://") == std::string::npos || std::ranges::count(origin, '/') != 2 ||
-         origin.find('*') != std::string::npos)) {
+        (!origin.contains("://") || std::ranges::count(origin, '/') != 2 || origin.contains('*'))) {
       throw invalid_input("--cors-origin: " + program::in_quotes(origin) +
                           " is neither * nor an origin such as https://example.com");
     }

@@ -26,7 +26,7 @@ std::vector<FileDownload> input_downloads(CoordinatorClient& link,
                                           const FileRef& input,
                                           const std::filesystem::path& local) {
   if (input.version != 0) {
-    if (input.name.find("idx3") != std::string::npos) {  // IDX images have a separate label file.
+    if (input.name.contains("idx3")) {  // IDX images have a separate label file.
       for (const std::string& name : table::label_file_paths(input.name)) {
         if (const auto newest = list_file_versions(link, name, 1); !newest.empty()) {
           return {{input, local},

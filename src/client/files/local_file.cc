@@ -35,7 +35,7 @@ std::string unique_partial_name() {
 }  // namespace
 
 SourceFile::SourceFile(std::string path) : path_(std::move(path)) {
-  struct stat status {};
+  struct stat status{};
   if (::stat(path_.c_str(), &status) != 0) {
     throw io_error(path_, "read");
   }
@@ -56,7 +56,7 @@ void SourceFile::read(std::uint64_t offset, std::span<char> buffer) const {
       offset += static_cast<std::uint64_t>(got);
     }
   }
-  struct stat status {};
+  struct stat status{};
   if (got < 0 || ::fstat(file.get(), &status) != 0) {
     throw io_error(path_, "read");
   }

@@ -29,7 +29,7 @@ std::optional<std::string> find_model_path(const std::string& name,
                        (!is_reference && exchange::is_gradmill_model(name)))) {
     return name;
   }
-  if (is_reference && name.find('@') != std::string::npos) {
+  if (is_reference && name.contains('@')) {
     return std::nullopt;
   }
   if (exists(name + ".safetensors")) {

@@ -93,9 +93,7 @@ inline constexpr std::chrono::milliseconds kLongPollWait{1000};
 /// Whether a request type modifies state, so that it may have taken effect even if its response was
 /// lost. Such requests carry an idempotency key, `call_id`.
 template <class Request>
-inline constexpr bool kIsMutation = requires(Request request) {
-  request.call_id;
-};
+inline constexpr bool kIsMutation = requires(Request request) { request.call_id; };
 
 /// Controls how long failed calls are retried and where retry messages go.
 struct ReconnectOptions {
@@ -177,7 +175,7 @@ class CoordinatorClient {
   /// Concurrent insertions can repeat an element, so elements are deduplicated by `name(element)`.
   template <class Response, class Request, class Element, class Fill, class Name>
   Response call_paginated(Method<Response, Request> method,
-                          std::vector<Element> Response::*list,
+                          std::vector<Element> Response::* list,
                           const Name& name,
                           const Fill& fill) {
     Response all;

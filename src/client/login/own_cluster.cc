@@ -20,7 +20,7 @@ namespace {
 /// address is valid in only one network namespace.
 std::string up_record_directory() {
   const std::optional<std::string> home = xdg_directory("XDG_CONFIG_HOME", ".config");
-  struct stat network {};
+  struct stat network{};
   ::stat("/proc/self/ns/net", &network);
   return home ? fmt::format("{}/gradmill/up/{}-{}", *home, machine_name(), network.st_ino) : "";
 }
@@ -41,7 +41,7 @@ std::set<std::string> up_record_paths() {
 /// Returns nullopt if the record is stale, or if another account could have written or locked it.
 std::optional<OwnCluster> read_up_record(const std::string& path) {
   const Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK));
-  struct stat status {};
+  struct stat status{};
   if (::fstat(file.get(), &status) != 0 || status.st_uid != ::geteuid() ||
       (status.st_mode & (S_IRWXG | S_IRWXO)) != 0) {
     return std::nullopt;

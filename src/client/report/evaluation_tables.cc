@@ -220,7 +220,7 @@ void write_evaluated_model(std::ostream& to, const Evaluated& report, std::size_
 void write_evaluation(std::ostream& to, const Evaluated& report, const std::string& group_metric) {
   const EvaluatedCells metrics = evaluated_metrics(report);
   require_input(!metrics.empty(), "no metric is finite on this data");
-  require_input(group_metric.empty() || std::ranges::count(metrics, group_metric) > 0,
+  require_input(group_metric.empty() || std::ranges::contains(metrics, group_metric),
                 fmt::format("--metric: choose one of: {}", fmt::join(metrics, ", ")));
   to << report.at("rows") << (report.at("weighted").get<bool>() ? " weighted" : "")
      << (report.at("rows") == 1 ? " row of " : " rows of ")

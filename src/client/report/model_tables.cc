@@ -118,7 +118,7 @@ Properties metric_properties(const wire::ModelDetails& model) {
 
 std::string rounded_setting(const std::string& value) {
   const std::optional<double> number = parse_real<double>(value);
-  return number && value.find('.') != std::string::npos ? fmt::format("{:.4g}", *number) : value;
+  return number && value.contains('.') ? fmt::format("{:.4g}", *number) : value;
 }
 
 /// Describes the trained members, which a pretrained model without a head lacks.
@@ -297,7 +297,7 @@ void write_confusion(std::ostream& to, const wire::ModelDetails& model) {
   std::stable_sort(
       wrong.begin(), wrong.end(), [](const auto& a, const auto& b) { return a.rows > b.rows; });
   const bool is_weighted =
-      std::ranges::count(model.hyperparameters, "weighted", &wire::NamedValue::name) > 0;
+      std::ranges::contains(model.hyperparameters, "weighted", &wire::NamedValue::name);
   to << "\nMisclassified: " << wrong_rows << " of " << all << " validation rows"
      << (is_weighted ? ", ignoring sample weights" : "")
      << (wrong.size() > kConfusionsShown ? "; most frequent errors:\n" : "\n");

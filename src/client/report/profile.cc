@@ -103,7 +103,7 @@ double speed_imbalance(const JobProfile& profile) {
 /// Explains why nodes were idle although there were enough shards, and suggests a remedy.
 std::string explain_idle_nodes(const wire::GetJobResponse& job) {
   const std::vector<wire::NodeReport>& nodes = job.status.nodes;
-  const auto most = [&](std::int64_t wire::NodeReport::*count) {
+  const auto most = [&](std::int64_t wire::NodeReport::* count) {
     return *std::max_element(nodes.begin(), nodes.end(), [&](const auto& node, const auto& other) {
       return node.*count < other.*count;
     });

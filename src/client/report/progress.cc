@@ -120,7 +120,7 @@ std::string latest_score_text(const FollowedJob& job) {
 
 /// Omits whole fields of a bar's line, first the loss, because a truncated number would be wrong.
 std::string fit_bar_line(std::string line, std::size_t width) {
-  while (line.size() > width && line.find(", ") != std::string::npos) {
+  while (line.size() > width && line.contains(", ")) {
     const std::size_t field = std::min(line.find(", loss "), line.rfind(", "));
     line.erase(field, line.find(", ", field + 1) - field);
   }

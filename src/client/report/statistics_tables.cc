@@ -23,7 +23,7 @@ namespace {
 /// One component of a query's latency.
 struct Part {
   std::string_view name;
-  wire::DurationStatistics wire::QueryStatistics::*durations;
+  wire::DurationStatistics wire::QueryStatistics::* durations;
 };
 constexpr std::array<Part, 3> kParts = {{{"queue", &wire::QueryStatistics::queue_seconds},
                                          {"compute", &wire::QueryStatistics::compute_seconds},

@@ -22,7 +22,7 @@ constexpr std::array<std::string_view, 20> kFlags = {
     "--labelled", "--profile",      "--explain",     "--tasks"};
 
 bool is_flag(const std::string& word) {
-  return std::ranges::count(kFlags, word) > 0 ||
+  return std::ranges::contains(kFlags, word) ||
          std::ranges::any_of(pipeline::option_table(), [&](const pipeline::Option& option) {
            return option.type == OptionType::kFlag && command_line_spelling(option.name) == word;
          });
@@ -63,7 +63,7 @@ std::vector<std::string_view> names_of(std::span<const Command> commands) {
 std::size_t find_positional(const std::vector<std::string>& words, std::size_t from) {
   while (from < words.size() && words[from].starts_with("--")) {
     const std::string& option = words[from];
-    const bool alone = option.find('=') != std::string::npos || is_flag(option);
+    const bool alone = option.contains('=') || is_flag(option);
     from += alone ? 1 : 2;
   }
   return std::min(from, words.size());

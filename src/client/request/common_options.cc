@@ -36,8 +36,7 @@ std::vector<Address> read_coordinators(const program::Arguments& arguments) {
     const std::string& value = arguments.text("--coordinator");
     throw invalid_input(
         std::string(kCoordinatorVariable) + ": " + program::in_quotes(value) + " is not " +
-        (value.find(',') == std::string::npos ? "HOST:PORT"
-                                              : "a list of distinct HOST:PORT addresses"));
+        (!value.contains(',') ? "HOST:PORT" : "a list of distinct HOST:PORT addresses"));
   }
 }
 

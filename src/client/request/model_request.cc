@@ -135,7 +135,7 @@ std::optional<Request> parse_promote(const Words& words) {
     return std::nullopt;
   }
   request.model = read_model_reference(*arguments);
-  if (request.model.find('@') == std::string::npos) {
+  if (!request.model.contains('@')) {
     throw invalid_input(quoted_name(request.model) +
                         " does not specify which version to promote; use NAME@VERSION");
   }
@@ -173,7 +173,7 @@ std::optional<Request> parse_model_delete(const Words& words) {
   }
   const std::string& text = arguments->text(kModel);
   const ModelReference reference = parse_model_reference(text);
-  const bool is_whole = text.find('@') == std::string::npos;
+  const bool is_whole = !text.contains('@');
   if (!is_whole && reference.version == 0) {
     throw invalid_input(quoted_name(text) + " is an alias; delete NAME@VERSION");
   }

@@ -313,7 +313,7 @@ bool is_task_call(std::string_view method) {
                                                           "putModel",
                                                           "putRows",
                                                           "transferBlobs"};
-  return std::find(kTaskCalls.begin(), kTaskCalls.end(), method) != kTaskCalls.end();
+  return std::ranges::contains(kTaskCalls, method);
 }
 
 }  // namespace gradmill::node

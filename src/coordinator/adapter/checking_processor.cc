@@ -51,7 +51,7 @@ class CheckingProcessor final : public wire::CoordinatorServiceProcessor {
     out->writeMessageBegin(method, apache::thrift::protocol::T_REPLY, sequence);
     if (!is_allowed) {
       refusal.write(out);
-    } else if (std::ranges::count(kNumberedAsSubmitJob, method) > 0) {
+    } else if (std::ranges::contains(kNumberedAsSubmitJob, method)) {
       write_overloaded<wire::CoordinatorService_submitJob_result>(out);
     } else {
       write_overloaded<wire::CoordinatorService_hello_result>(out);

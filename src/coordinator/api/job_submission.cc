@@ -31,7 +31,7 @@ void submit_job(Coordinator& coordinator,
                     "the job's data cannot be read back from the store; try again");
       }
       for (const BlobRef& ref : refs) {
-        if (std::ranges::find(missing, ref.digest) == missing.end()) {
+        if (!std::ranges::contains(missing, ref.digest)) {
           continue;
         }
         if (const auto input = std::ranges::find(blobs, ref, &Blob::ref); input != blobs.end()) {

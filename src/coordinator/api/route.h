@@ -160,7 +160,7 @@ template <class Response, class Request>
 
 /// Returns a page whose `list` has the items that follow the request's cursor in `key` order.
 template <class Page, class Item, class Request, class Key>
-[[nodiscard]] Page page_of(std::vector<Item> Page::*list,
+[[nodiscard]] Page page_of(std::vector<Item> Page::* list,
                            const std::vector<Item>& all,
                            const Request& request,
                            const Key& key) {

@@ -24,7 +24,7 @@ struct AttemptContext {
   TrackedNode& node;
   LiveAttempt attempt;  ///< A copy, which stays valid after the attempt is retired.
 
-  void count(std::uint64_t NodeTally::*counter) const {
+  void count(std::uint64_t NodeTally::* counter) const {
     ++(node.tally.*counter);
     ++(run.job->tallies[node.address.text()].*counter);
   }

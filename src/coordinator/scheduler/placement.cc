@@ -164,7 +164,7 @@ bool start_near_data(ClusterState& state,
                      const std::vector<NodeId>& nodes) {
   std::vector<NodeView> views = candidates(state, run, task, false);
   std::erase_if(views,
-                [&](const NodeView& view) { return std::ranges::count(nodes, view.id) == 0; });
+                [&](const NodeView& view) { return !std::ranges::contains(nodes, view.id); });
   const std::optional<NodeId> picked = state.policy->pick(views, 1);
   if (picked) {
     start_and_log_move(state, run, task, state.nodes.at(*picked));

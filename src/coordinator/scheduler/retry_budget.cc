@@ -32,7 +32,7 @@ std::vector<NodeId> RetryBudget::preferred(std::vector<NodeId> nodes) const {
 
 bool RetryBudget::covers(const std::vector<NodeId>& nodes) const {
   return !nodes.empty() && std::ranges::all_of(nodes, [&](NodeId node) {
-    return node == diverged_on || std::ranges::count(failures, node) > 0;
+    return node == diverged_on || std::ranges::contains(failures, node);
   });
 }
 

@@ -170,9 +170,8 @@ Actions Scheduler::computed(RunId run, const job::Continuation& continuation, Ti
 }
 
 Actions Scheduler::computation_failed(RunId run, const std::string& why, TimePoint now) {
-  return state_->handle_run(run, now, [&](sched::Run& current) {
-    fail_job(*state_, *current.job, {"internal", why});
-  });
+  return state_->handle_run(
+      run, now, [&](sched::Run& current) { fail_job(*state_, *current.job, {"internal", why}); });
 }
 
 Actions Scheduler::finalized(const std::string& id,

@@ -249,9 +249,8 @@ void JobComputations::run_with_retries(const std::string& id,
       work();
       return;
     } catch (const InputLost& lost) {
-      report(token, [&](TimePoint now) {
-        return scheduler_->fail(id, {"data_lost", lost.what()}, now);
-      });
+      report(token,
+             [&](TimePoint now) { return scheduler_->fail(id, {"data_lost", lost.what()}, now); });
       return;
     } catch (const CacheError& error) {
       if (!error.is_disk_full()) {

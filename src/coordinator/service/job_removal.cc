@@ -48,7 +48,7 @@ wire::CollectGarbageResponse JobRemoval::collect_garbage(
     expired = scheduler_->expired_jobs(
         rule.value_or(retention_), TimePoint::clock::now(), discard_unfetched);
     for (const Job* const job : scheduler_->jobs()) {
-      if (job->end.resumable && std::ranges::count(expired, job->id) == 0) {
+      if (job->end.resumable && !std::ranges::contains(expired, job->id)) {
         resumable.push_back(job->id);
       }
     }

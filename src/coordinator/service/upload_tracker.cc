@@ -21,7 +21,7 @@ void add_to_history(std::deque<Digest>& history, const Digest& blob, std::size_t
 
 bool UploadTracker::mark_inlined(const Digest& blob) {
   const std::lock_guard lock(mutex_);
-  if (std::ranges::find(inlined_, blob) != inlined_.end()) {
+  if (std::ranges::contains(inlined_, blob)) {
     return false;
   }
   add_to_history(inlined_, blob, kInlinedBlobsMax);

@@ -94,7 +94,7 @@ std::optional<NodeId> NodePool::choose(const Digest& model,
       continue;
     }
     const std::tuple cost(!is_alive,
-                          std::ranges::find(avoided, id) != avoided.end(),
+                          std::ranges::contains(avoided, id),
                           pooled.open_until > now,
                           is_full(pooled, model),
                           !pooled.models.contains(model),
@@ -116,7 +116,7 @@ bool NodePool::has_untried(const Digest& model,
                            std::span<const NodeId> tried) const {
   return std::ranges::any_of(nodes_, [&](const auto& entry) {
     return entry.second.state == NodeState::kAlive && entry.second.can_serve(model, filter, true) &&
-           std::ranges::count(tried, entry.first) == 0;
+           !std::ranges::contains(tried, entry.first);
   });
 }
 

@@ -78,7 +78,7 @@ class BackendOpener {
 
  private:
   [[nodiscard]] bool is_sqlite() const { return location_.database.empty(); }
-  [[nodiscard]] bool is_remote() const { return location_.blobs.find("://") != std::string::npos; }
+  [[nodiscard]] bool is_remote() const { return location_.blobs.contains("://"); }
   [[nodiscard]] bool uses_directory() const { return is_sqlite() || location_.blobs.empty(); }
   [[nodiscard]] std::string database_directory() const {
     return is_sqlite() ? location_.state_directory : "";

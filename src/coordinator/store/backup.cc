@@ -286,8 +286,7 @@ void restore_blobs(SqlConnection& backup, BlobCatalog& catalog) {
   constexpr std::uint64_t kBatchBytes = 32U << 20U;
   std::vector<Blob> batch;
   const auto store_batch = [&] {
-    catalog.commit_whole(
-        batch, [](SqlConnection&) { return HexDigests(); }, Reserve::kLeave);
+    catalog.commit_whole(batch, [](SqlConnection&) { return HexDigests(); }, Reserve::kLeave);
   };
   std::uint64_t bytes = 0;
   for (const SqlRow& row : referenced_blobs(backup)) {

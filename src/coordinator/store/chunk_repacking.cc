@@ -41,9 +41,8 @@ std::map<BlobRef, LiveRanges> find_sparse_chunks(SqlConnection& sql) {
       add_live_range(chunks[extent.chunk], extent.offset, extent.offset + extent.bytes);
     }
   });
-  std::erase_if(chunks, [](const auto& chunk) {
-    return chunk.second == LiveRanges{{0, chunk.first.bytes}};
-  });
+  std::erase_if(
+      chunks, [](const auto& chunk) { return chunk.second == LiveRanges{{0, chunk.first.bytes}}; });
   return chunks;
 }
 

@@ -232,7 +232,7 @@ std::vector<std::string> find_jobs_with_deleted_content(SqlConnection& sql,
   for (const SqlRow& id : job_ids(sql)) {
     const std::optional<FinishedJob> found = check.examine(sql, id[0].string());
     if (found && found->has_deleted_content() &&
-        std::ranges::count(pending.jobs, found->added.job) == 0) {
+        !std::ranges::contains(pending.jobs, found->added.job)) {
       ids.push_back(found->added.job);
     }
   }

@@ -58,7 +58,7 @@ void StateDirectory::create() const {
 }
 
 void StateDirectory::check() const {
-  struct stat status {};
+  struct stat status{};
   if (::stat(name_.location.c_str(), &status) != 0) {
     if (errno == ENOENT) {
       return;
@@ -95,7 +95,7 @@ void StateDirectory::check_entries() const {
   const bool is_in_use = path_exists(database_path()) || path_exists(blobs_path() + "/gradmill");
   for (const auto& entry : std::filesystem::directory_iterator(name_.location)) {
     const std::string file = entry.path().filename();
-    const bool is_state_file = std::ranges::count(kStateFiles, file) > 0;
+    const bool is_state_file = std::ranges::contains(kStateFiles, file);
     if (is_state_file && (entry.is_symlink() || !entry.is_regular_file())) {
       throw name_.refusal(
           "cannot be used: " + file + " in it is not a file (symbolic links are not followed)",

@@ -118,9 +118,8 @@ class StateLoader {
     std::ranges::sort(state_.nodes, {}, &StoredNode::address);
     state_.models = load_table<ModelVersion>(*sql, schema::kModels);
     state_.aliases = load_table<ModelAliases>(*sql, schema::kAliases);
-    schema::kCalls.scan(*sql, [&](const Document& row) {
-      state_.calls.push_back({row.content, row.number});
-    });
+    schema::kCalls.scan(
+        *sql, [&](const Document& row) { state_.calls.push_back({row.content, row.number}); });
     std::ranges::sort(state_.calls, {}, &CallMade::made_ms);
   }
 

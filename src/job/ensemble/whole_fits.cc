@@ -44,7 +44,7 @@ class WholeFits final : public RunningFits {
     cancel_if(
         [&](const FitTask& task) {
           return !task.fit && !task.result &&
-                 !(task.progress && std::ranges::find(likely, task.spec) != likely.end());
+                 !(task.progress && std::ranges::contains(likely, task.spec));
         },
         effects);
     ++speculative_round_;

@@ -34,7 +34,7 @@ struct WorkflowStep {
   /// Becomes durable first. A successor ends the workflow. Its outputs need no digests.
   Commit commit;
   std::vector<Task> tasks{};  ///< The next step follows when the results of all are durable.
-  std::uint64_t Summary::*counted = nullptr;  ///< If set, each finished task adds its rows to it.
+  std::uint64_t Summary::* counted = nullptr;  ///< If set, each finished task adds its rows to it.
   /// If set, a computation passes it each `results_per_call` further results, but not the last
   /// ones.
   std::function<void(const TaskOutputs&, const BlobLoader&)> on_results{};

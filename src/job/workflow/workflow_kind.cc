@@ -225,7 +225,7 @@ class WorkflowKind final : public Kind {
 
 std::map<std::uint64_t, Blob> outputs_of(TaskKey task, TaskResult result) {
   std::map<std::uint64_t, Blob> outputs = {{output_key(task), std::move(result.output)}};
-  for (std::uint64_t part = kFirstPayloadPart; Payload & payload : result.payloads) {
+  for (std::uint64_t part = kFirstPayloadPart; Payload& payload : result.payloads) {
     hash_payload(payload);
     payload.md5.clear();
     outputs[output_key(task, part++)] = payload.blob;

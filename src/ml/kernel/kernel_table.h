@@ -243,14 +243,14 @@ struct KernelTable {
                     const T* negative_gradient,
                     std::size_t size,
                     const AdamStep<T>& step);
-  auto(*penalized_momentum_step)(
+  auto (*penalized_momentum_step)(
       T* p, T* velocity, const T* negative_gradient, std::size_t size, PenalizedStep<T> step) -> T;
-  auto(*penalized_adam_step)(T* p,
-                             T* first,
-                             T* second,
-                             const T* negative_gradient,
-                             std::size_t size,
-                             PenalizedStep<T> step) -> T;
+  auto (*penalized_adam_step)(T* p,
+                              T* first,
+                              T* second,
+                              const T* negative_gradient,
+                              std::size_t size,
+                              PenalizedStep<T> step) -> T;
 
   // See output_layer.h.
   void (*activate_outputs)(OutputFunction function,

@@ -234,8 +234,7 @@ template <std::size_t Half, class T>
         const auto y = parts[2 * p + 1];
         return __builtin_shufflevector(x, y, (I / kHalf * 2 * kHalf + I % kHalf)...) +
                __builtin_shufflevector(x, y, (I / kHalf * 2 * kHalf + I % kHalf + kHalf)...);
-      }
-      (std::make_integer_sequence<int, static_cast<int>(kPerPart)>{});
+      }(std::make_integer_sequence<int, static_cast<int>(kPerPart)>{});
     }
   }
   return sums;

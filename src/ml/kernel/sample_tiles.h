@@ -158,12 +158,11 @@ void dense_backward(KernelActivation function,
                     std::size_t ld) {
   const T* const no_bias = nullptr;
   const auto finish = [=](const auto& acc, T* tile) __attribute__((always_inline)) {
-    with_activation(
-        function, [&]<class Unit>(Unit) __attribute__((always_inline)) {
-          store_dense(acc, tile, ld, [](Lanes<T> sum, const T* output) {
-            return Unit::backward(Lanes<T>::load(output), sum);
-          });
-        });
+    with_activation(function, [&]<class Unit>(Unit) __attribute__((always_inline)) {
+      store_dense(acc, tile, ld, [](Lanes<T> sum, const T* output) {
+        return Unit::backward(Lanes<T>::load(output), sum);
+      });
+    });
   };
   dense_tiles(outputs, source, packed, no_bias, out, in, samples, ld, finish);
 }

@@ -35,7 +35,7 @@ void thin_curve(PlotPoints& curve, std::size_t points) {
 }
 
 /// Rounds one coordinate of the non-empty `points` to a hundredth of its range.
-void snap_to_grid(PlotPoints& points, double ml::CurvePoint::*axis, int digits) {
+void snap_to_grid(PlotPoints& points, double ml::CurvePoint::* axis, int digits) {
   const auto ends = std::ranges::minmax(points, {}, axis);
   const double step = to_significant_digits(ends.max.*axis / 100 - ends.min.*axis / 100, 2);
   for (ml::CurvePoint& point : points) {

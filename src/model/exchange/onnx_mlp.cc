@@ -73,7 +73,7 @@ class MlpExporter final : public MemberExporter {
       }
       return {standardized_.value_or(rows_)};
     }
-    if (std::ranges::count(layout.fields, ml::InputEncoding::kBag, &ml::InputField::encoding) > 0) {
+    if (std::ranges::contains(layout.fields, ml::InputEncoding::kBag, &ml::InputField::encoding)) {
       throw invalid_input("ONNX export does not support text features");
     }
     if (!expanded_ || expanded_->layout() != layout) {

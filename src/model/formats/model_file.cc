@@ -134,8 +134,8 @@ std::vector<double> take_numbers(StoredModel& stored, const char* key) {
     }
     return true;
   };
-  if (text.find('\0') != std::string::npos ||
-      !parse_json(text, OnMalformed::kDiscard, collect).is_array() || numbers.empty()) {
+  if (text.contains('\0') || !parse_json(text, OnMalformed::kDiscard, collect).is_array() ||
+      numbers.empty()) {
     throw malformed();
   }
   return numbers;

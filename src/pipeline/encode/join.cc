@@ -230,7 +230,7 @@ class Join {
       calls.push_back({job::stage_input("join", encode_binary(group.request), group.stripes()),
                        size_of(group)});
     }
-    for (auto group = groups_.begin(); StageOutput & output : runner_.run(std::move(calls))) {
+    for (auto group = groups_.begin(); StageOutput& output : runner_.run(std::move(calls))) {
       group->joined = decode_binary<JoinedShards>(stage_result(runner_.load(output.result)));
       group->shards = std::move(output.parts);
       BinaryReader::require(group->shards.size() == group->request.stripes.size() &&

@@ -77,7 +77,7 @@ void use_robust_target_scale(ml::Standardization& all, std::vector<std::vector<d
   BinaryReader::require(samples.size() <= all.mean.size() &&
                         std::ranges::none_of(samples, &std::vector<double>::empty));
   for (std::size_t column = all.mean.size() - samples.size();
-       std::vector<double> & values : samples) {
+       std::vector<double>& values : samples) {
     std::ranges::sort(values);
     const double median = all.mean[column] = values[values.size() / 2];
     std::erase(values, median);  // Most targets may be equal.

@@ -170,7 +170,7 @@ bool ComparisonBuilder::add_truth(const GroundTruth& truth,
 
 void ComparisonBuilder::add_warnings(const Diagnostics& warnings) {
   for (const Diagnostic& warning : warnings) {
-    if (std::ranges::count(result_.warnings, warning) == 0) {
+    if (!std::ranges::contains(result_.warnings, warning)) {
       result_.warnings.push_back(warning);
     }
   }

@@ -491,7 +491,7 @@ std::vector<Option> all_rows() {
 }  // namespace option_rows
 
 bool Option::has_scope(const OptionScope& scope) const {
-  return std::ranges::count(scopes, &scope) > 0;
+  return std::ranges::contains(scopes, &scope);
 }
 
 std::string Option::description() const {

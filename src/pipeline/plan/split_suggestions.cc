@@ -301,7 +301,7 @@ Diagnostics split_suggestions(const table::Table& table, const table::Schema& sc
     double strongest = 0;
     for (std::size_t n = 0; n < table.columns.size(); ++n) {
       if (schema.columns[n].values < kSuggestionValuesMin || schema.weight == n ||
-          std::ranges::count(schema.targets, n) > 0) {
+          std::ranges::contains(schema.targets, n)) {
         continue;
       }
       if (const double evidence = evidence_for(table, schema, n, rows); evidence > strongest) {

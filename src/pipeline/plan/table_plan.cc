@@ -164,7 +164,7 @@ void add_table_notes(Planning& planning) {
 Diagnostics reader_notes(Diagnostics notes, const TableProfile& profile) {
   Diagnostics of_partitions = profile.totals().notes;
   std::erase_if(of_partitions,  // Splitting has read the first rows too.
-                [&](const Diagnostic& note) { return std::ranges::count(notes, note) > 0; });
+                [&](const Diagnostic& note) { return std::ranges::contains(notes, note); });
   std::ranges::move(condense(of_partitions, profile.totals().skipped_rows),
                     std::back_inserter(notes));
   return notes;

@@ -169,7 +169,7 @@ TargetProfile profile_targets(const model::Signature& signature,
   TargetProfile profile;
   profile.largest = std::ranges::max(truth.targets);
   profile.smallest = std::ranges::min(truth.targets);
-  profile.has_zero = std::ranges::count(truth.targets, 0.0) > 0;
+  profile.has_zero = std::ranges::contains(truth.targets, 0.0);
   profile.is_non_negative = profile.smallest >= 0;
   bool have_long_tails = true;
   for (std::size_t k = 0; have_long_tails && k < truth.target_count; ++k) {

@@ -90,7 +90,7 @@ bool needs_imputation(const table::Table& table,
   return std::ranges::any_of(table.columns, [&](const table::Column& column) {
     return std::ranges::any_of(rows,
                                [&](std::uint32_t row) { return !column.cells[row].is_number(); }) &&
-           std::ranges::find(targets, column.name) == targets.end();
+           !std::ranges::contains(targets, column.name);
   });
 }
 

@@ -22,7 +22,7 @@ std::vector<table::Column> passed_columns(const table::Table& table,
   std::set<std::string> absent(keep.begin(), keep.end());
   std::vector<table::Column> columns;
   for (const table::Column& column : table.columns) {
-    if (absent.erase(column.name) > 0 || std::ranges::count(identifiers, column.name) > 0) {
+    if (absent.erase(column.name) > 0 || std::ranges::contains(identifiers, column.name)) {
       columns.push_back(column);
     }
   }

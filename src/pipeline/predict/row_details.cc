@@ -40,7 +40,7 @@ RowDetails RowDetails::of(const table::Table& table, std::span<const table::Colu
     const bool is_bad = bad != table.bad_rows.end() && bad->row == row;
     batch.add(is_bad ? ItemView{.bytes = (bad++)->message} : ItemView());
   }
-  if (types.find('s') != std::string::npos) {
+  if (types.contains('s')) {
     batch.add({.bytes = types});
   }
   return {share_bytes(std::move(batch.records)), table.rows()};

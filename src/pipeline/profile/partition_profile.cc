@@ -14,7 +14,7 @@ namespace {
 /// Returns whether `options` let the column with this name or number be read as quantities.
 bool may_be_numeric(const std::string& column, const table::SchemaOptions& options) {
   const auto type = options.types.find(column);
-  return std::ranges::count(options.ignored, column) == 0 &&
+  return !std::ranges::contains(options.ignored, column) &&
          (type == options.types.end() || type->second == table::ColumnType::kNumber);
 }
 
@@ -108,8 +108,8 @@ void write_sample(const PartitionRows& rows,
     const bool has_names =
         cells.numbers - cells.integers <= 10 * strings || columns.types.contains(column.name);
     std::optional<std::string> counts = "";
-    if (has_names && std::ranges::count(columns.ignored, column.name) == 0) {
-      counts = encode_counts(column, std::ranges::count(options.counted, column.name) > 0);
+    if (has_names && !std::ranges::contains(columns.ignored, column.name)) {
+      counts = encode_counts(column, std::ranges::contains(options.counted, column.name));
     }
     cells.uncounted = counts ? 0 : 1;
     writer.write(std::move(counts).value_or(""));

@@ -290,7 +290,7 @@ void TableProfile::count_column(std::size_t position, table::Schema& schema) con
   }
   if (is_unique && schema.is_feature(position) && schema.time != position &&
       cells.integers == totals_.rows && cells.maximum - cells.minimum < 3 * rows &&
-      std::ranges::count(schema.warnings, column.name, &Diagnostic::column) == 0) {
+      !std::ranges::contains(schema.warnings, column.name, &Diagnostic::column)) {
     schema.warnings.push_back(table::identifier_feature_warning(column.name));
   }
 }

@@ -80,7 +80,7 @@ class WitnessSearch {
                                                : cell.is_text()                 ? 1
                                                : is_whole_number(cell.number()) ? 2
                                                                                 : 3];
-      if (of_kind.size() < examples && std::ranges::count(of_kind, cell) == 0) {
+      if (of_kind.size() < examples && !std::ranges::contains(of_kind, cell)) {
         of_kind.push_back(cell);
         add(row);
       }

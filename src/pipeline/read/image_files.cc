@@ -45,7 +45,7 @@ std::string lower_case_extension(std::string_view path) {
 }  // namespace
 
 bool is_hidden_path(std::string_view relative) {
-  return relative.starts_with('.') || relative.find("/.") != std::string_view::npos;
+  return relative.starts_with('.') || relative.contains("/.");
 }
 
 bool is_image_name(std::string_view relative) {

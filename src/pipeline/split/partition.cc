@@ -220,7 +220,7 @@ void add_column_decimals(FileDecimals& all, const table::Column& column) {
   for (std::size_t row = 0; row < column.cells.size(); ++row) {
     const table::Cell cell = column.cells[row];
     const std::string text = cell.is_number() ? column.original_text(row) : "";
-    if (text.find('.') == std::string::npos) {
+    if (!text.contains('.')) {
       continue;
     }
     const bool by_point = table::parse_formatted_number(text, '.') == cell.number();

@@ -89,7 +89,7 @@ StageCall decode_call(std::span<const ManifestImage> images, std::uint32_t side)
     request.write(images[count].content);
     bytes += ml::image_bytes(side);
     for (const FileExtent& extent : images[count].content) {
-      if (std::ranges::count(chunks, extent.chunk, &Blob::ref) == 0) {
+      if (!std::ranges::contains(chunks, extent.chunk, &Blob::ref)) {
         chunks.push_back({extent.chunk, nullptr});
         bytes += extent.chunk.bytes;
       }

@@ -39,7 +39,7 @@ std::vector<std::size_t> positions_by_name(const TypedColumns& columns, const Ty
   for (const table::ParquetColumn& column : columns) {
     std::size_t at = 0;
     while (at < all.size() &&
-           (all[at].name != column.name || std::ranges::count(positions, at) > 0)) {
+           (all[at].name != column.name || std::ranges::contains(positions, at))) {
       ++at;
     }
     positions.push_back(at);

@@ -14,7 +14,7 @@ using FileStamp = std::array<std::int64_t, 4>;
 
 /// Returns values that change with the content; zeros if there is no file.
 FileStamp stamp_of(const std::string& path) {
-  struct stat status {};
+  struct stat status{};
   if (::stat(path.c_str(), &status) != 0) {
     return {};
   }

@@ -168,7 +168,7 @@ std::string replace_lone_surrogates(std::string text) {
 /// Returns the type of the outermost value, which is null for any scalar.
 json::value_t read_value(std::string_view text, auto& listener) {
   std::string repaired;
-  if (text.find("\\u") != std::string_view::npos) {
+  if (text.contains("\\u")) {
     text = repaired = replace_lone_surrogates(std::string(text));
   }
   BoundedEvents events(listener);

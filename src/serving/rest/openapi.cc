@@ -151,7 +151,7 @@ std::set<int> failures_of(const Operation& route) {
   if (!route.role.empty()) {
     all.insert(401);
   }
-  if (route.path.find('{') != std::string_view::npos && route.method != "PUT") {
+  if (route.path.contains('{') && route.method != "PUT") {
     all.insert(404);
   }
   if (!has_query(route.method)) {

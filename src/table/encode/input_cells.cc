@@ -19,9 +19,7 @@ namespace {
 void read_in_unit(Column& column, const Unit& unit) {
   const bool has_other_decimal = parse_quantities(column, unit) != unit.decimal;
   std::set<std::string> other_signs = number_signs(column);
-  std::erase_if(other_signs, [&](const std::string& sign) {
-    return unit.symbol.find(sign) != std::string::npos;
-  });
+  std::erase_if(other_signs, [&](const std::string& sign) { return unit.symbol.contains(sign); });
   if (!has_other_decimal && other_signs.empty()) {
     return;
   }
@@ -30,9 +28,8 @@ void read_in_unit(Column& column, const Unit& unit) {
     const Vote vote = vote_of(split_quantity(text).value_or(Quantity()).number);
     const bool is_invalid =
         (has_other_decimal && (vote == Vote::kAmbiguousPoint || vote == Vote::kAmbiguousComma)) ||
-        std::ranges::any_of(other_signs, [&](const std::string& sign) {
-          return text.find(sign) != std::string::npos;
-        });
+        std::ranges::any_of(other_signs,
+                            [&](const std::string& sign) { return text.contains(sign); });
     return is_invalid ? Cell::of_text(column.texts.intern(text)) : cell;
   });
 }
@@ -42,7 +39,7 @@ bool has_ambiguous_separator(const std::string& field, const Unit& unit) {
   const auto quantity =
       unit.decimal == ',' && unit.symbol != "%" ? split_quantity(field) : std::nullopt;
   return quantity ? vote_of(quantity->number) == Vote::kAmbiguousPoint
-                  : field.find(',') != std::string::npos && parse_formatted_number(field, ',');
+                  : field.contains(',') && parse_formatted_number(field, ',');
 }
 
 }  // namespace

@@ -40,7 +40,7 @@ std::size_t default_target(const Table& table, const SchemaOptions& options, Sch
     }
   }
   std::size_t last = table.columns.size() - 1;
-  while (last > 0 && std::ranges::count(options.ignored, table.columns[last].name) > 0) {
+  while (last > 0 && std::ranges::contains(options.ignored, table.columns[last].name)) {
     --last;
   }
   const std::string& name = table.columns[last].name;
@@ -59,7 +59,7 @@ std::size_t find_split_column(const Table& table,
                               const std::string& name,
                               const char* option) {
   const std::size_t n = find_column(table, name, option);
-  if (std::ranges::count(schema.targets, n) > 0) {
+  if (std::ranges::contains(schema.targets, n)) {
     throw invalid_input(
         Diagnostic{.code = "invalid_option",
                    .option = option,

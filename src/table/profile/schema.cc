@@ -80,7 +80,7 @@ class SchemaInference {
     }
     bool uses_date_format = options_.date_format.empty();
     for (std::size_t n = 0; n < table_.columns.size(); ++n) {
-      const bool is_target = std::ranges::count(schema_.targets, n) > 0;
+      const bool is_target = std::ranges::contains(schema_.targets, n);
       const ColumnRole role =
           n == time || n == weight || (is_target && options_.task == Task::kRegression)
               ? ColumnRole::kMeasurement
@@ -296,7 +296,7 @@ void erase_ignored_values(Table& table,
       continue;
     }
     const bool has_exact_name =
-        std::ranges::count(table.columns, training.columns[position].name, &Column::name) > 0;
+        std::ranges::contains(table.columns, training.columns[position].name, &Column::name);
     for (std::size_t n = 0; n < table.columns.size(); ++n) {
       Column& column = table.columns[n];
       const bool is_ignored = !table.has_header || !training.has_header ? n == position

@@ -56,8 +56,8 @@ std::vector<PartitionKey> partition_keys(std::span<const std::string> files) {
 bool is_wanted(const PartitionKey& key, const ReadOptions& options) {
   const bool varies = std::ranges::count(key.values, key.values.front()) < std::ssize(key.values);
   return (varies && options.expected.empty()) ||
-         std::ranges::count(options.expected, key.name) > 0 ||
-         std::ranges::count(options.ignored, key.name) > 0 ||
+         std::ranges::contains(options.expected, key.name) ||
+         std::ranges::contains(options.ignored, key.name) ||
          (options.needed && options.needed->contains(key.name));
 }
 
@@ -78,8 +78,7 @@ Column partition_column(const PartitionKey& key,
 }  // namespace
 
 bool is_partition_name(std::string_view name) {
-  return name.find('=') != std::string_view::npos && !name.starts_with('=') &&
-         !name.starts_with('.');
+  return name.contains('=') && !name.starts_with('=') && !name.starts_with('.');
 }
 
 std::filesystem::path partition_directories(const std::filesystem::path& file) {
@@ -95,8 +94,7 @@ void add_partition_columns(Table& table,
                            const ReadOptions& options) {
   Table added;
   for (const PartitionKey& key : partition_keys(files)) {
-    if (!is_wanted(key, options) ||
-        std::ranges::count(table.columns, key.name, &Column::name) > 0) {
+    if (!is_wanted(key, options) || std::ranges::contains(table.columns, key.name, &Column::name)) {
       continue;
     }
     if (table.has_header) {

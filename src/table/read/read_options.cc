@@ -43,7 +43,7 @@ void TextFormat::check() const {
 }
 
 bool ReadOptions::needs_column(const std::string& name, std::size_t position) const {
-  return (!needed || needed->contains(name)) && std::ranges::count(ignored, name) == 0 &&
+  return (!needed || needed->contains(name)) && !std::ranges::contains(ignored, name) &&
          std::ranges::count(ignored, std::to_string(position + 1)) == 0;
 }
 

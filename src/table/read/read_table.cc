@@ -116,8 +116,7 @@ void check_is_text(ByteInput& input) {
 
 std::vector<std::string> list_table_files(const std::string& path, const FileSystem& file_system) {
   if (!file_system.is_directory(path)) {
-    require_input(path.find("://") == std::string::npos || is_s3_url(path) ||
-                      file_system.is_regular_file(path),
+    require_input(!path.contains("://") || is_s3_url(path) || file_system.is_regular_file(path),
                   plain_line(path.substr(0, path.find("://"))) +
                       ":// URLs are not supported; use s3:// or https://");
     return {path};

@@ -94,18 +94,14 @@ TEST(Arguments, AnUnknownOptionCannotGarbleItsMessage) {
 }
 
 TEST(LogOptions, RejectUnknownFormats) {
-  EXPECT_EQ(error_message([] {
-              apply_log_options(parsed({"--log-format", "xml"}));
-            }),
+  EXPECT_EQ(error_message([] { apply_log_options(parsed({"--log-format", "xml"})); }),
             "--log-format: 'xml' is not text or json");
 }
 
 TEST(Arguments, AnAliasSetsItsOptionAndIsHiddenFromTheHelp) {
   EXPECT_EQ(parsed({"--public-host", "h"}).text("--advertise"), "h");
   EXPECT_TRUE(parsed({"--public-host=h"}).given("--advertise"));
-  EXPECT_EQ(error_message([] {
-              static_cast<void>(parsed({"--public-host=a", "--advertise=b"}));
-            }),
+  EXPECT_EQ(error_message([] { static_cast<void>(parsed({"--public-host=a", "--advertise=b"})); }),
             "option '--advertise' cannot be specified more than once; see p --help");
   EXPECT_THAT(CommandLine("p", "Tests.").flag("--new", "").alias("--old").help(),
               testing::Not(testing::HasSubstr("--old")));

@@ -26,7 +26,9 @@ TEST(PlainOutput, EscapesControlCharacters) {
 TEST(PlainOutput, RestoresTheStreamOnDestruction) {
   std::ostringstream terminal;
   std::ostream stream(terminal.rdbuf());
-  { PlainOutput filter(stream); }
+  {
+    PlainOutput filter(stream);
+  }
   stream << "\x1b";
   EXPECT_EQ(terminal.str(), "\x1b");
 }

@@ -64,9 +64,8 @@ class NodeConnection : public testing::Test {
   // The model cache holds one model.
   node::Worker worker_{{.model_cache_bytes = model(1).ref.bytes * 3 / 2},
                        node::LoadSimulation(0, 1, "node")};
-  rpc::Server server_{options(), node::make_node_handlers([this] {
-                        return node::NodeParts{worker_, nullptr};
-                      })};
+  rpc::Server server_{
+      options(), node::make_node_handlers([this] { return node::NodeParts{worker_, nullptr}; })};
 };
 
 TEST_F(NodeConnection, AModelThatWasSentIsThereForTheCallThatNeedsIt) {
@@ -96,9 +95,8 @@ class OneModel final : public ModelSource {
 
 TEST_F(NodeConnection, ANodeTooSmallForAModelLeavesItToItsNeighbour) {
   node::Worker small_worker{{.model_cache_bytes = 1}, node::LoadSimulation(0, 1, "small")};
-  rpc::Server small(options(), node::make_node_handlers([&] {
-                      return node::NodeParts{small_worker, nullptr};
-                    }));
+  rpc::Server small(
+      options(), node::make_node_handlers([&] { return node::NodeParts{small_worker, nullptr}; }));
   small.start();
   OneModel models(model(1));
   RemotePredictor predictor({}, make_thrift_node_links({"coordinator", 1}).for_predictions, models);

@@ -190,8 +190,7 @@ TEST_F(ConcurrencyTest, ASubmissionThatTheLastCommitMakesDurableIsAccepted) {
   EXPECT_THROW(static_cast<void>(coordinator_->submissions().submit("job", specification_)),
                NotDurableYet);
   auto stop = std::async(std::launch::async, [&] { coordinator_->stop(); });
-  EXPECT_THROW(
-      for (;; std::this_thread::yield()) { coordinator_->check_serving(); }, Error);
+  EXPECT_THROW(for (;; std::this_thread::yield()) { coordinator_->check_serving(); }, Error);
   auto again = std::async(std::launch::async, [&] {
     return coordinator_->submissions().submit("job", specification_);
   });

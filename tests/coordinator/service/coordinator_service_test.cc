@@ -340,14 +340,12 @@ TEST_F(ServiceTest, RejectsConflictingIdsAndInvalidSpecifications) {
   refuses([](JobSpecification& job) { job.rounds()->rule.weight_decay = -1; });
   refuses([&](JobSpecification& job) { job.rounds()->rule.label_smoothing = nan; });
   refuses([](JobSpecification& job) { job.rounds()->rule.standardization.mean = {0, 0, 0}; });
-  refuses([](JobSpecification& job) {
-    job.rounds()->rule.standardization = {{0, 0, 0}, {1, 1, 0}};
-  });
+  refuses(
+      [](JobSpecification& job) { job.rounds()->rule.standardization = {{0, 0, 0}, {1, 1, 0}}; });
   refuses([](JobSpecification& job) { job.rounds()->server.learning_rate = 0; });
   refuses([](JobSpecification& job) { job.rounds()->server.momentum = 0.5; });
-  refuses([](JobSpecification& job) {
-    job.rounds()->server = {ml::ServerOptimizer::kMomentum, 1, 1};
-  });
+  refuses(
+      [](JobSpecification& job) { job.rounds()->server = {ml::ServerOptimizer::kMomentum, 1, 1}; });
   EXPECT_THROW(static_cast<void>(coordinator_->jobs().follow({.job = "nobody"}, milliseconds(0))),
                Error);
   EXPECT_THROW(

@@ -65,9 +65,7 @@ TEST_P(SharedStore, ADeposedLeaderChangesNothing) {
       [&] { leader_->store->audit()->append("", "x"); },
       [&] { std::ignore = leader_->upload("empty", ""); },
       [&] { leader_->files->stage_chunk(make_blob("b")); },
-      [&] {
-        leader_->files->remove({&file, 1}, "");
-      }};
+      [&] { leader_->files->remove({&file, 1}, ""); }};
   for (const auto& write : writes) {
     EXPECT_THAT(failure(ErrorCode::kUnavailable, write), HasSubstr("no longer the leader"));
   }

@@ -129,18 +129,12 @@ TEST(NpyArray, ChecksDataSizeAgainstShape) {
   EXPECT_EQ(check({2, 1}, "8 bytes."), 0);
   EXPECT_EQ(check({}, "four"), 0);
   EXPECT_EQ(check({0}, ""), 0);
-  EXPECT_EQ(error_of([&] {
-              return check({2, 1}, "7 bytes");
-            }),
+  EXPECT_EQ(error_of([&] { return check({2, 1}, "7 bytes"); }),
             "a has 7 bytes of data; its shape requires 8");
-  EXPECT_EQ(error_of([&] {
-              return check({2, 1}, "nine byte");
-            }),
+  EXPECT_EQ(error_of([&] { return check({2, 1}, "nine byte"); }),
             "a has 9 bytes of data; its shape requires 8");
   for (const std::uint64_t size : {std::uint64_t{1} << 62U, ~std::uint64_t{0}}) {
-    EXPECT_EQ(error_of([&] {
-                return check({size, 2}, "");
-              }),
+    EXPECT_EQ(error_of([&] { return check({size, 2}, ""); }),
               "a has a shape whose size overflows 64 bits");
   }
 }

@@ -86,11 +86,8 @@ TEST(BlobReceiver, RestartsAtOffsetZero) {
 TEST(BlobReceiver, RejectsInvalidSizes) {
   const Blob blob = make_blob("abcdef");
   BlobReceiver receiver(6);
-  EXPECT_THAT(
-      [&] {
-        (void)receiver.add({blob.ref.digest, 7}, 0, "abc");
-      },
-      ThrowsMessage<Error>(HasSubstr("limit of 6")));
+  EXPECT_THAT([&] { (void)receiver.add({blob.ref.digest, 7}, 0, "abc"); },
+              ThrowsMessage<Error>(HasSubstr("limit of 6")));
   EXPECT_THROW((void)receiver.add({blob.ref.digest, UINT64_MAX}, 0, "abc"), Error);
   EXPECT_THAT([&] { (void)receiver.add(blob.ref, 0, "abcdefg"); },
               ThrowsMessage<Error>(HasSubstr("beyond the end")));
@@ -98,11 +95,8 @@ TEST(BlobReceiver, RejectsInvalidSizes) {
               ThrowsMessage<Error>(HasSubstr("empty")));
   BlobReceiver large(1 << 30);
   const std::string chunk(std::size_t{kBlobChunkBytesMax} + 1, 'x');
-  EXPECT_THAT(
-      [&] {
-        (void)large.add({blob.ref.digest, 1 << 30}, 0, chunk);
-      },
-      ThrowsMessage<Error>(HasSubstr("larger than the limit")));
+  EXPECT_THAT([&] { (void)large.add({blob.ref.digest, 1 << 30}, 0, chunk); },
+              ThrowsMessage<Error>(HasSubstr("larger than the limit")));
 }
 
 TEST(BlobReceiver, DoesNotPreallocateDeclaredSize) {

@@ -63,7 +63,7 @@ TEST_F(TlsCredentials, RejectsWrongKeyUsage) {
 }
 
 TEST_F(TlsCredentials, MustExist) {
-  for (std::string TlsFiles::*const file : {&TlsFiles::cert, &TlsFiles::key, &TlsFiles::ca}) {
+  for (std::string TlsFiles::* const file : {&TlsFiles::cert, &TlsFiles::key, &TlsFiles::ca}) {
     TlsFiles files = files_;
     files.*file = certificates_.path("nowhere");
     EXPECT_THAT(load_result(files), HasSubstr(certificates_.path("nowhere")));
@@ -72,7 +72,7 @@ TEST_F(TlsCredentials, MustExist) {
 
 TEST_F(TlsCredentials, MustBeRegularFiles) {
   gradmill::test::run_shell("mkfifo -m 600 " + certificates_.path("pipe"));
-  for (std::string TlsFiles::*const file : {&TlsFiles::cert, &TlsFiles::key, &TlsFiles::ca}) {
+  for (std::string TlsFiles::* const file : {&TlsFiles::cert, &TlsFiles::key, &TlsFiles::ca}) {
     for (const std::string& path :
          {std::string("/dev/zero"), std::string("/"), certificates_.path("pipe")}) {
       TlsFiles files = files_;

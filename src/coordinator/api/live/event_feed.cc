@@ -62,7 +62,7 @@ bool has_changed(const wire::NodeStatus& before, const wire::NodeStatus& now) {
 }
 
 template <class Item>
-std::map<std::string, Item> by(std::string Item::*key, const std::vector<Item>& items) {
+std::map<std::string, Item> by(std::string Item::* key, const std::vector<Item>& items) {
   std::map<std::string, Item> all;
   for (const Item& item : items) {
     all.emplace(item.*key, item);

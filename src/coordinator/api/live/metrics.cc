@@ -86,7 +86,7 @@ void ClusterMetrics::recorded(const Record& record, std::string_view kind) {
   } else if (const auto* const committed = std::get_if<JobCommitted>(&record);
              committed != nullptr && committed->commit.report) {
     const RoundReport& report = *committed->commit.report;
-    const auto longest = [&](double TaskReport::*phase) {
+    const auto longest = [&](double TaskReport::* phase) {
       double most = 0;
       for (const TaskReport& task : report.tasks) {
         most = std::max(most, task.*phase);

@@ -127,7 +127,7 @@ http::Response evaluation_page(Call& call, const wire::EvaluationRequest& reques
 /// Rounds away the error that a value got from being stored as a standardised float.
 double rounded_input(const table::NumericInput& input, double value) {
   if (!input.date_format.empty()) {
-    const double seconds = input.date_format.find("%M") == std::string::npos ? 86'400 : 60;
+    const double seconds = !input.date_format.contains("%M") ? 86'400 : 60;
     return std::round(value / seconds) * seconds;
   }
   const double decimals = 5 - std::floor(std::log10(std::abs(value - input.mean)));

@@ -54,8 +54,7 @@ class PostgresqlConnection final : public SqlConnection {
     }
     handle_.reset(PQconnectdbParams(keywords.data(), values.data(), /*expand_dbname=*/1));
     require(PQstatus(handle_.get()) == CONNECTION_OK && PQsetnonblocking(handle_.get(), 1) == 0);
-    PQsetNoticeProcessor(
-        handle_.get(), [](void*, const char*) {}, nullptr);
+    PQsetNoticeProcessor(handle_.get(), [](void*, const char*) {}, nullptr);
     query(kSessionSettings);
   }
 
@@ -240,8 +239,7 @@ DatabaseName postgresql_name(const std::string& url) {
       values["host"] + (port.empty() ? "" : ":" + port) + "/" + values["dbname"];
   // An unescaped '@' or '/' in a password moves part of it into the host, port or database name.
   if (options == nullptr || !(url.starts_with("postgresql://") || url.starts_with("postgres://")) ||
-      location.find('@') != std::string::npos ||
-      port.find_first_not_of("0123456789,") != std::string::npos) {
+      location.contains('@') || port.find_first_not_of("0123456789,") != std::string::npos) {
     throw invalid_input(
         "--database must have the form postgresql://[USER[:PASSWORD]@]HOST[:PORT]/NAME, with "
         "special characters percent-encoded");

@@ -124,7 +124,7 @@ class ShardBoosting {
   /// Brings the margins up to date. Returns the leaves of the pending trees, [trees, training
   /// rows].
   std::vector<std::uint16_t> apply_trees() {
-    if (!memo_.applied || std::ranges::count(message_.prefixes, *memo_.applied) == 0) {
+    if (!memo_.applied || !std::ranges::contains(message_.prefixes, *memo_.applied)) {
       memo_.applied = ForestPrefix();
       memo_.training_margins = biases(training_.size());
       memo_.held_out_margins = biases(memo_.rows.held_out.size());

@@ -93,7 +93,7 @@ TreeGrower::TreeGrower(const TreeConfig& config, std::vector<float> inputs)
       values[n] = inputs[n * stride * width + input];
     }
     std::ranges::sort(values);
-    const bool is_coarse = std::ranges::count(config.coarse_inputs, input) > 0;
+    const bool is_coarse = std::ranges::contains(config.coarse_inputs, input);
     const std::uint32_t bins = is_coarse ? std::min(kCoarseBins, config.bins) : config.bins;
     // Constant inputs only cost time, but XGBoost needs at least one column.
     if (std::vector<float> thresholds = bin_thresholds(values, bins);

@@ -96,7 +96,7 @@ std::string field_of_json(const json& value, const table::EncodedColumn& column)
                                                table::TextPool& texts) {
   const std::string field = field_of_json(value, column);
   if (const auto* const category = std::get_if<table::CategoricalInput>(&column.input);
-      category != nullptr && value.is_number_float() && field.find('.') != std::string::npos &&
+      category != nullptr && value.is_number_float() && field.contains('.') &&
       std::ranges::binary_search(category->values, field) && !category->by_number.find(field)) {
     throw invalid_input("column " + formats::in_quotes(column.name) +
                         " has several categories that equal " + field +

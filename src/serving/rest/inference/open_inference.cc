@@ -239,8 +239,7 @@ http::Response infer(Call& call) {
   InferenceRequest request = parse_inference_request(head);
   const std::vector<OutputTensor> outputs = outputs_wanted(request, model->served->layout);
   const auto threshold = pipeline::Threshold::parse(request.threshold, *model->served);
-  const bool takes_errors =
-      std::ranges::find(outputs, kErrorOutput.name, &OutputTensor::name) != outputs.end();
+  const bool takes_errors = std::ranges::contains(outputs, kErrorOutput.name, &OutputTensor::name);
   std::vector<std::uint32_t> invalid_rows;
   std::vector<std::string> items;
   std::size_t count = 0;

@@ -112,7 +112,7 @@ TensorRows::TensorRows(std::vector<InputTensor> inputs,
   std::map<std::string_view, InputTensor*> given;
   for (InputTensor& input : inputs) {
     try {
-      const bool is_item = std::ranges::find(item_names, input.name) != item_names.end();
+      const bool is_item = std::ranges::contains(item_names, input.name);
       complete_input(input, is_item ? 1 : width_, binary);
       if (!given.emplace(input.name, &input).second) {
         throw invalid_input("is given twice");

@@ -86,7 +86,7 @@ bool has_comma_in_number(const Column& column) {
 void reparse_points(Column& column, char decimal) {
   column.reinterpret([&](Cell cell, std::size_t row) {
     const std::string text = cell.is_number() ? column.original_text(row) : "";
-    if (text.find('.') == std::string::npos) {
+    if (!text.contains('.')) {
       return cell;
     }
     const std::optional<double> number = parse_formatted_number(text, decimal);
@@ -100,7 +100,7 @@ void reparse_points(Column& column, char decimal) {
 
 Vote vote_of(std::string_view field) {
   const auto points = std::count(field.begin(), field.end(), '.');
-  const bool has_sign = points > 0 || field.find(',') != std::string_view::npos;
+  const bool has_sign = points > 0 || field.contains(',');
   const std::optional<double> by_point = parse_formatted_number(field, '.');
   const std::optional<double> by_comma = has_sign ? parse_formatted_number(field, ',') : by_point;
   if (by_point && by_comma) {

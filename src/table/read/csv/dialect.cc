@@ -105,7 +105,7 @@ double plausibility_of(const std::string& field) {
   if (is_numeric_field(field) && field.back() != ',' && field.front() != ',') {
     return 1;
   }
-  if (field.find('"') != std::string::npos) {
+  if (field.contains('"')) {
     return 0;
   }
   return field.find_first_of(",;\t|") == std::string::npos ? 0.75 : 0.25;
@@ -154,7 +154,7 @@ SplitScore score_split(std::string_view sample, char delimiter) {
 bool is_column_of_fractions(std::string_view sample) {
   const std::vector<Fields> whole = sample_rows(sample, {';'});
   const std::vector<Fields> split = sample_rows(sample, {','});
-  const bool has_quoted_row_names = sample.find("\",") != std::string_view::npos;
+  const bool has_quoted_row_names = sample.contains("\",");
   if (whole.size() != split.size() || has_quoted_row_names) {
     return false;
   }
@@ -277,7 +277,7 @@ Dialect detect_dialect(std::string_view sample, std::optional<char> delimiter) {
   for (const char candidate : {',', ';', '\t', '|', ' '}) {
     // Spaces also occur inside text and dates, so use them only if no other delimiter fits.
     const bool is_last_resort = candidate == ' ';
-    if (sample.find(candidate) == std::string_view::npos ||
+    if (!sample.contains(candidate) ||
         (is_last_resort && best.consistency == 1 && best.plausibility > 0.5)) {
       continue;
     }

@@ -38,7 +38,7 @@ void TextBuffer::skip(std::size_t bytes) {
 Error TextBuffer::unfinished_row() const { return table::unfinished_row(name_, line_, text_); }
 
 Error unfinished_row(const std::string& name, std::uint64_t line, std::string_view text) {
-  const bool is_quoted = count_line_endings(text) > 0 && text.find('"') != std::string_view::npos;
+  const bool is_quoted = count_line_endings(text) > 0 && text.contains('"');
   return invalid_input(fmt::format("{}: line {}{}",
                                    name,
                                    line,

@@ -83,7 +83,7 @@ class TextReader {
     tile_.flush();
     if (file_.decimal == ',') {
       const bool is_doubtful = dialect_.delimiter == ',' && width_ > 1 &&
-                               std::ranges::count(options_.explicit_options, "decimal") == 0;
+                               !std::ranges::contains(options_.explicit_options, "decimal");
       settle_points(file_.table, file_.name, is_doubtful);
     }
     if (raw_ != nullptr) {
@@ -136,7 +136,7 @@ class TextReader {
   void sniff_decimal() {
     // Between commas, a decimal comma needs quotes.
     if (!file_.decimal && dialect_.delimiter == ',' && !options_.format.prefers_decimal_comma &&
-        buffer_.text().find('"') == std::string::npos) {
+        !buffer_.text().contains('"')) {
       file_.decimal = '.';
     }
     if (!file_.decimal) {
@@ -172,7 +172,7 @@ class TextReader {
     std::string_view below = buffer_.text();
     Fields first = take_row(below, dialect_);
     if (first.empty()) {
-      throw buffer_.text().find('"') == std::string::npos && buffer_.text().size() <= kRowBytesMax
+      throw !buffer_.text().contains('"') && buffer_.text().size() <= kRowBytesMax
           ? invalid_input(file_.name + (has_comments ? ": contains only comments" : ": is empty"))
           : buffer_.unfinished_row();
     }
