@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "base/waiting.h"
 
 namespace gradmill {
 
@@ -16,7 +17,7 @@ bool ByteBudget::take(Request request, Clock::time_point deadline) {
   const auto waiter = queue_.emplace(position, std::move(request));
   ++account->second.waiters;
   serve_waiters();
-  waiter->wakeup.wait_until(lock, deadline, [&] { return closed_ || waiter->is_served; });
+  wait_until(waiter->wakeup, lock, deadline, [&] { return closed_ || waiter->is_served; });
   const bool is_served = waiter->is_served;
   queue_.erase(waiter);
   if (--account->second.waiters == 0 && account->second.bytes == 0) {

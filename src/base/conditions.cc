@@ -1,5 +1,7 @@
 #include "base/conditions.h"
 
+#include "base/waiting.h"
+
 namespace gradmill {
 
 bool Conditions::await(std::unique_lock<std::mutex>& lock,
@@ -11,7 +13,7 @@ bool Conditions::await(std::unique_lock<std::mutex>& lock,
       return false;
     }
     const auto waiter = waiters_.emplace(waiters_.end(), holds);
-    waiter->called.wait_until(lock, deadline, [&] { return waiter->is_called; });
+    wait_until(waiter->called, lock, deadline, [&] { return waiter->is_called; });
     waiters_.erase(waiter);
   }
   return true;

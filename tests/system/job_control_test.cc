@@ -44,11 +44,11 @@ long ticks_of(int pid) {
   return std::stol(fields.at(11)) + std::stol(fields.at(12));
 }
 
-/// Returns whether the node is nearly idle for 300 ms.
-bool is_quiet(Cluster& cluster, std::size_t node) {
-  const long before = ticks_of(cluster.node(node).pid());
+/// Returns whether a server is nearly idle for 300 ms.
+bool is_quiet(const Process& server) {
+  const long before = ticks_of(server.pid());
   std::this_thread::sleep_for(milliseconds(300));
-  const long share = (ticks_of(cluster.node(node).pid()) - before) * 1000 / ::sysconf(_SC_CLK_TCK);
+  const long share = (ticks_of(server.pid()) - before) * 1000 / ::sysconf(_SC_CLK_TCK);
   return share < 60;
 }
 
@@ -76,12 +76,17 @@ class JobControl : public testing::Test {
   std::unique_ptr<Process> client_;
 };
 
+TEST_F(JobControl, IdleServersUseNoProcessor) {
+  EXPECT_TRUE(eventually([&] { return is_quiet(cluster_.coordinator()); }));
+  EXPECT_TRUE(eventually([&] { return is_quiet(cluster_.node(0)); }));
+}
+
 TEST_F(JobControl, CancellationStopsAllTasks) {
   ASSERT_NO_FATAL_FAILURE(start_job(kEndless));
   EXPECT_EQ(cluster_.ask({"job", "cancel", "job"}).at("state"), "cancelled");
   EXPECT_TRUE(is_idle(cluster_));
-  EXPECT_TRUE(is_quiet(cluster_, 0));
-  EXPECT_TRUE(is_quiet(cluster_, 1));
+  EXPECT_TRUE(is_quiet(cluster_.node(0)));
+  EXPECT_TRUE(is_quiet(cluster_.node(1)));
   EXPECT_EQ(client_->wait(seconds(10)), 3) << client_->err();
   EXPECT_EQ(cluster_.client({"job", "cancel", "job"}).code, 0) << "twice is as good";
   EXPECT_EQ(cluster_.client({"job", "resume", "job"}).code, 2) << "it has ended";
@@ -96,7 +101,7 @@ TEST_F(JobControl, CancelEndsInTimeThoughANodeHangs) {
   EXPECT_LT(Clock::now() - start, seconds(10));
   EXPECT_TRUE(is_idle(cluster_));
   cluster_.node(0).signal(SIGCONT);
-  EXPECT_TRUE(eventually([&] { return is_quiet(cluster_, 0); }));
+  EXPECT_TRUE(eventually([&] { return is_quiet(cluster_.node(0)); }));
   EXPECT_EQ(client_->wait(seconds(10)), 3) << client_->err();
 }
 
@@ -105,7 +110,7 @@ TEST_F(JobControl, PauseSurvivesARestartWithoutChangingTheResult) {
   ASSERT_NO_FATAL_FAILURE(start_job(rounds));
   EXPECT_EQ(cluster_.ask({"job", "pause", "job"}).at("state"), "paused");
   EXPECT_TRUE(is_idle(cluster_));
-  EXPECT_TRUE(is_quiet(cluster_, 0));
+  EXPECT_TRUE(is_quiet(cluster_.node(0)));
   cluster_.restart_coordinator();
   ASSERT_TRUE(eventually([&] { return cluster_.standing(1).at("state") == "alive"; }));
   EXPECT_EQ(cluster_.ask({"job", "show", "job"}).at("state"), "paused");

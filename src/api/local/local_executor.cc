@@ -9,6 +9,7 @@
 
 #include "base/buckets.h"
 #include "base/check.h"
+#include "base/waiting.h"
 #include "ml/threads/parallel.h"
 
 namespace gradmill::pipeline {
@@ -59,7 +60,7 @@ class LocalExecutor {
         run_task(lock, worker);
       } else if (timer_ && !stopping) {
         const TimePoint deadline = *timer_;
-        changed_.wait_until(lock, deadline);
+        wait_until(changed_, lock, deadline);
       } else if (busy_ > 0) {
         changed_.wait(lock);
       } else {

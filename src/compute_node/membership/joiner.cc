@@ -5,6 +5,7 @@
 
 #include "base/error.h"
 #include "base/event_log.h"
+#include "base/waiting.h"
 
 namespace gradmill::node {
 namespace {
@@ -60,7 +61,7 @@ void Joiner::run() {
     if (step.announce) {
       announce(lock, *step.announce);
     } else {
-      changed_.wait_until(lock, step.until, [this] { return stopping_; });
+      wait_until(changed_, lock, step.until, [this] { return stopping_; });
     }
   }
   ended_ = true;

@@ -7,6 +7,7 @@
 
 #include "base/disk_space.h"
 #include "base/event_log.h"
+#include "base/waiting.h"
 
 namespace gradmill::coordinator {
 namespace {
@@ -106,7 +107,7 @@ void Journal::run() {
     if (next_commit_time() <= Clock::now()) {
       commit_queue(lock);
     } else if (requests_.empty()) {
-      work_arrived_.wait_until(lock, next_commit_time());
+      wait_until(work_arrived_, lock, next_commit_time());
       continue;
     }
     if (!requests_.empty()) {

@@ -7,6 +7,7 @@
 #include <set>
 
 #include "base/time.h"
+#include "base/waiting.h"
 
 namespace gradmill::coordinator {
 
@@ -20,7 +21,7 @@ class KeyedMutex {
   /// Locks `key`. Returns null if that is not possible before `deadline`.
   [[nodiscard]] Guard lock(const Key& key, TimePoint deadline = TimePoint::max()) {
     std::unique_lock held(mutex_);
-    if (!unlocked_.wait_until(held, deadline, [&] { return !locked_.contains(key); })) {
+    if (!wait_until(unlocked_, held, deadline, [&] { return !locked_.contains(key); })) {
       return nullptr;
     }
     const auto entry = locked_.insert(key).first;

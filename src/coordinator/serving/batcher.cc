@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/waiting.h"
 #include "protocol/worker_faults.h"
 
 namespace gradmill::coordinator {
@@ -306,7 +307,7 @@ void Batcher::run_timer() {
       return;
     }
     const TimePoint due = *wake_at_;
-    timer_changed_.wait_until(lock, due);
+    wait_until(timer_changed_, lock, due);
     wake_at_.reset();
     dispatch(std::move(lock));
   }
