@@ -48,7 +48,8 @@ class Machine:
             input=f"link set lo up\naddress add {self.host}/24 dev eth0\nlink set eth0 up\n")
 
     def limit_link(self, bits_per_second: int) -> None:
-        bucket = ["root", "tbf", "rate", str(bits_per_second), "burst", "64kb", "latency", "20ms"]
+        # A queue of 20 ms drops 7 % of the packets of 16 concurrent requests, which then wait for TCP's timeouts.
+        bucket = ["root", "tbf", "rate", str(bits_per_second), "burst", "64kb", "latency", "1s"]
         run(["tc", "qdisc", "add", "dev", self._port, *bucket])
         run([*self.inside, "tc", "qdisc", "add", "dev", "eth0", *bucket])
 

@@ -1,5 +1,7 @@
 #include "replay.h"
 
+#include <nlohmann/json.hpp>
+
 #include "base/buckets.h"
 #include "coordinator/service/task_transfers.h"
 #include "job/assembly.h"
@@ -23,6 +25,13 @@ Activity in_order(std::vector<Activity> activities) {
 
 Activity overlapped(std::vector<Activity> activities) {
   return std::bind_front(run_activities, std::move(activities), kConcurrentRequests);
+}
+
+/// Estimates the size of a call that starts a task, or that lists the URLs of its blobs.
+std::uint64_t request_bytes(const TaskInput& input) {
+  constexpr std::uint64_t kBytesPerBlob = 300;
+  return (input.learner != nullptr ? input.learner->settings().dump().size() : 0) +
+         kBytesPerBlob * blobs_of(input).size();
 }
 
 }  // namespace
@@ -127,7 +136,8 @@ Activity Replay::once(Node& node, const BlobRef& blob, Activity transfer) {
 }
 
 Activity Replay::send_inputs(Node& node, const TaskInput& input) {
-  const Activity round_trip = wait(cluster_.round_trip_seconds);
+  const Activity round_trip = in_order(
+      {send(coordinator_, node.machine, request_bytes(input)), wait(cluster_.round_trip_seconds)});
   std::vector<Activity> steps = {round_trip};
   std::vector<Activity> downloads;
   bool lacks_blobs = false;
