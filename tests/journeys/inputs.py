@@ -54,7 +54,7 @@ def write_photographs(directory, count, seed=0):
     for label, name in PHOTOGRAPHS.items():
         photograph = Image.open(files("sklearn.datasets.images") / name)
         (directory / label).mkdir(parents=True)
-        for index, (left, top) in enumerate(draw.integers((100, 0), (240, 120), (count, 2))):
+        for index, (left, top) in enumerate(draw.integers((100, 0), (240, 120), (count, 2)).tolist()):
             photograph.crop((left, top, left + 300, top + 300)).save(directory / label / f"{index}.jpg")
 
 
