@@ -79,7 +79,7 @@ struct TaskReport {
   12: optional common.TrainingLog training_log  // Set for the fit of an image network.
 }
 
-/** The progress of an ensemble member or a search trial. */
+/** The progress of an ensemble member. */
 struct FitStatus {
   1: i32 fit,                         // Fit number, starting at 1.
   2: string node,                     // The address of the fit's node, as host:port.

@@ -24,7 +24,7 @@ enum LoadRule {
 enum Operation {
   UNKNOWN = 0,
   TRAIN_SHARD = 1,  // One shard's weight update for a round.
-  FIT = 2,          // An ensemble member or a search trial. Can yield and resume.
+  FIT = 2,          // An ensemble member. Can yield and resume.
   FIT_ROUND = 10,   // One shard's part of a round of a fit.
   PREDICT = 3,      // Predictions for a batch of rows.
   EMBED = 5,        // Like PREDICT, but returns the embeddings of the model's backbone.

@@ -12,7 +12,7 @@ from bench.common.tables import markdown
 
 # The systems in the summary and the plot.
 COMPARED = {"default": "gradmill", "fast": "gradmill --preset fast", "accurate": "gradmill --preset accurate",
-            "search": "gradmill --search", "autogluon": "AutoGluon", "recorded-autogluon": "AutoGluon (recorded)",
+            "best": "gradmill --preset best", "search": "gradmill 0.3 --search", "autogluon": "AutoGluon", "recorded-autogluon": "AutoGluon (recorded)",
             "catboost-defaults": "CatBoost (defaults)", "recorded-catboost": "CatBoost (defaults, recorded)",
             "catboost": "CatBoost", "xgboost": "XGBoost", "lightgbm": "LightGBM"}
 NAMES = {**COMPARED, "baseline-default": "Baseline gradmill", "baseline-fast": "Baseline gradmill --preset fast",
@@ -39,7 +39,7 @@ PAIRS = [
     ("fast", "recorded-0.2"),
     ("fast", "xgboost"),
     ("accurate", "default"),
-    ("search", "accurate"),
+    ("best", "accurate"),
     ("default", "tfidf-words"),
     ("default", "tfidf-ngrams"),
 ]
@@ -144,7 +144,7 @@ def report(results: pd.DataFrame) -> str:
 def _draw(axes: pyplot.Axes, rows: pd.DataFrame) -> None:
     for system, loss in _comparisons(rows).items():
         style = [name for name in COMPARED if name not in MEASURED].index(MEASURED.get(system, system))
-        color, marker = f"C{style}", "ov<^*sDPX"[style]
+        color, marker = f"C{style}", "ov<>^*sDPX"[style]
         if system in MEASURED:
             axes.axhline(geometric_mean(loss), color=color, linestyle="--", label=NAMES[system])
             continue

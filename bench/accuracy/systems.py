@@ -24,7 +24,7 @@ from threadpoolctl import threadpool_limits
 
 from bench.common.processes import ROOT, run
 
-PRESETS = {"default": [], "fast": ["--preset", "fast"], "accurate": ["--preset", "accurate"], "search": ["--search"]}
+PRESETS = {"default": [], "fast": ["--preset", "fast"], "accurate": ["--preset", "accurate"], "best": ["--preset", "best"]}
 GRADMILL_OPTIONS = PRESETS | {f"baseline-{name}": PRESETS[name] for name in ("default", "fast")}
 AUTOGLUON_PYTHON = str(ROOT / "build" / "autogluon" / "bin" / "python")
 BOOSTERS = ["catboost-defaults", "catboost", "xgboost", "lightgbm"]

@@ -29,7 +29,7 @@ def parse_arguments() -> argparse.Namespace:
                         help="the parts to measure (default: all; loss only with --tables); without a part, only render")
     parser.add_argument("--size", type=float, default=1, metavar="FACTOR",
                         help="multiplies the rows of the generated tables; below 1, also the size of a partition")
-    parser.add_argument("--preset", choices=("auto", "fast", "accurate"), default="auto", help="default: auto")
+    parser.add_argument("--preset", choices=("auto", "fast", "accurate", "best"), default="auto", help="default: auto")
     parser.add_argument("--tables", type=Path, metavar="DIR",
                         help="real tables for loss and slots, listed in index.tsv")
     parser.add_argument("--simulate", choices=tables.GENERATORS, nargs="+", default=["clicks"],

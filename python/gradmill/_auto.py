@@ -38,16 +38,16 @@ class AutoClassifier(ClassifierMixin, AutoEstimator):
 
     Parameters
     ----------
-    preset : {"auto", "fast", "accurate"}, default=None
-        The trade-off between time and accuracy; by default, "auto", or "accurate" with `search`.
+    preset : {"auto", "fast", "accurate", "best"}, default=None
+        The trade-off between time and accuracy; by default, "auto".
     learners : str or sequence of str, default=None
         What to compare: "mlp" (networks), "trees" or, by default, "mlp,trees".
     backbone : str or path-like, default=None
         A frozen pretrained network that embeds the text columns: a model file, a source for
         `import_model` or, with `cluster`, a registered model. It becomes part of the model.
     search : int, default=None
-        The number of additional random configurations to try, from 3 to 1024.
-        By default, there is no search.
+        The number of candidates beyond those of the preset "auto", up to 256.
+        By default, the preset decides.
     n_estimators : int, default=None
         The number of models, one per cross-validation fold, from 2 to 64.
     hidden_layer_sizes : sequence of int, default=None

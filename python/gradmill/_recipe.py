@@ -94,7 +94,7 @@ def with_training_options(*, without: Set[str]) -> Callable[[type[_Estimator]], 
 def option_values(parameters: Mapping[str, Any]) -> dict[str, str]:
     """Convert the result of an estimator's `get_params` to the engine's options."""
     given = {**parameters, "random_state": engine_seed(parameters["random_state"])}
-    if given["preset"] == "auto" and given.get("search") is None:
+    if given["preset"] == "auto":
         del given["preset"]  # Naming a preset would change manually configured rounds.
     if given.get("positive_class") is not None:
         given["positive_class"] = str(given["positive_class"])

@@ -203,8 +203,8 @@ def test_progress_bar(verbose, is_terminal, is_shown, capsys, monkeypatch):
 @pytest.mark.parametrize(
     ("name", "value", "message"),
     [
-        ("preset", "best", "preset"),
-        ("search", 1, "search"),
+        ("preset", "finest", "preset"),
+        ("search", -1, "search"),
         ("n_estimators", 1, "n_estimators"),
         ("hidden_layer_sizes", (8, -1), "hidden_layer_sizes"),
         ("hidden_layer_sizes", 10**9, "hidden"),

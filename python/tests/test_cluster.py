@@ -105,7 +105,7 @@ def test_auto_gives_the_same_model_file(client, tmp_path, estimator, y):
     remote = on(client.address, estimator).fit(FRAME, y)
     remote.save(tmp_path / "remote")
     assert (tmp_path / "remote").read_bytes() == (tmp_path / "local").read_bytes()
-    assert client.jobs()[0]["kind"] == ("search" if estimator.search else "ensemble")
+    assert client.jobs()[0]["kind"] == "ensemble"
 
 
 def test_multi_label_predictions_match_those_in_process(client):

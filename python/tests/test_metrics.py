@@ -13,7 +13,6 @@ from sklearn import metrics
 
 import gradmill
 from gradmill import AutoClassifier, AutoRegressor
-from gradmill._recipe import option_values
 
 SMALL = {"hidden_layer_sizes": [16], "n_estimators": 3, "epochs": 15, "n_jobs": 1}
 CLASS_SCORES = {
@@ -229,12 +228,6 @@ def test_class_offsets_follow_the_priors_and_survive_a_threshold(place):
     assert (model.predict(X, threshold={"ill": 1}) == own)[own != "ill"].all()
     model.save(place.directory / "m.safetensors")
     assert "class offsets" in place.run("gradmill", "model", "show", "m.safetensors").stdout
-
-
-def test_a_search_extends_a_named_preset():
-    for preset in None, "auto":
-        options = option_values(AutoClassifier(preset=preset, search=3).get_params())
-        assert options.get("preset") == preset
 
 
 def test_unsuitable_options_are_rejected():

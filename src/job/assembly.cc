@@ -44,9 +44,7 @@ formats::ModelFile with_backbone(formats::ModelFile head,
 std::vector<Blob> load_results(const TrainingOutputs& outputs, const BlobLoader& load) {
   if (!outputs.has_model()) {
     throw Error(ErrorCode::kNotFound,
-                "job " + outputs.job + " has no model: " +
-                    (outputs.round == 0 ? "no round or fit was completed"
-                                        : "the search ended before it produced a model"));
+                "job " + outputs.job + " has no model: no round or fit was completed");
   }
   std::vector<Blob> results(outputs.results.size());
   std::ranges::transform(outputs.results, results.begin(), load);
@@ -183,11 +181,7 @@ TrainingOutputs::TrainingOutputs(std::string id,
   }
 }
 
-bool TrainingOutputs::has_model() const {
-  const EnsemblePlan* const ensemble = specification->ensemble();
-  return specification->is_training() &&
-         round > (ensemble == nullptr ? 0 : ml::trial_count(ensemble->portfolio));
-}
+bool TrainingOutputs::has_model() const { return specification->is_training() && round > 0; }
 
 std::optional<double> TrainingOutputs::validation_error() const {
   return errors.contains(round) ? std::optional(errors.at(round)) : std::nullopt;

@@ -30,7 +30,7 @@ struct TrainingOutputs {
   std::optional<BlobRef> evaluated;         ///< The output kEvaluationOutput.
   std::vector<CandidateTotals> candidates;  ///< A network that is trained in rounds has no fits.
 
-  /// Returns false if no round has finished, or if a search has only run trials.
+  /// Returns false if no round has finished.
   [[nodiscard]] bool has_model() const;
   /// Returns the validation error of `round`, if it was validated.
   [[nodiscard]] std::optional<double> validation_error() const;

@@ -68,7 +68,7 @@ struct CandidateTotals {
 
 /// A job's user-visible progress. Fields that do not apply to its kind keep their defaults.
 struct Summary {
-  std::string kind;              ///< Such as training, ensemble, search or prediction.
+  std::string kind;              ///< Such as training, ensemble or prediction.
   std::uint32_t round = 0;       ///< The last finished round.
   std::uint32_t rounds = 0;      ///< An ensemble lowers it when it has chosen its candidates.
   std::uint32_t best_round = 0;  ///< 0 unless the result is the best round.

@@ -33,10 +33,9 @@ Commit initial_commit(const Definition& definition, const BlobLoader& load) {
         return state.to_commit();
       },
       [](const EnsemblePlan& plan) {
-        return Commit{{.kind = plan.portfolio.candidates.front()->name() == "cnn" ? "cnn"
-                               : plan.portfolio.search > 0                        ? "search"
-                                                                                  : "ensemble",
-                       .rounds = ml::fit_count_max(plan.portfolio)}};
+        return Commit{
+            {.kind = plan.portfolio.candidates.front()->name() == "cnn" ? "cnn" : "ensemble",
+             .rounds = ml::fit_count_max(plan.portfolio)}};
       },
       [](const SourcePlan& /*plan*/) { return Commit{{.kind = "training"}}; },
       [&](const PredictionPlan& plan) {

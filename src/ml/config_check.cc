@@ -52,13 +52,9 @@ void check_inputs(const TrainingConfig& rule) {
                 "the input layout does not match the topology");
   require_input(rule.inputs.empty() || rule.optimizer != Optimizer::kGd,
                 "an input layout cannot be used with optimizer gd");
+  require_input(kAboveZero.contains(rule.frequency_max), "the highest frequency must be positive");
   require_input(rule.inputs.statistics_size() + rule.inputs.cross_inputs == 0 || rule.members > 0,
                 "target statistics require an ensemble");
-}
-
-void check_search(const TrainingConfig& rule) {
-  require_input(rule.members > 0, "a search requires ensemble members");
-  require_input(rule.activation != Activation::kMlPy, "a search cannot use activation ml-py");
 }
 
 void check_standardization(const Problem& problem) {
@@ -84,9 +80,6 @@ void check_config(const TrainingConfig& rule) {
   check_topology(rule);
   check_numbers(rule);
   check_inputs(rule);
-  if (rule.search > 0) {
-    check_search(rule);
-  }
   require_input(rule.members == 0 || rule.epochs > 0,
                 "ensemble members require epochs, not steps-per-round");
   require_input(network_count(rule) * member_spec(rule).parameter_size() <= kParametersMax,

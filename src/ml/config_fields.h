@@ -35,6 +35,7 @@ void visit_fields(MaybeConst<TrainingConfig> auto& config, const auto& field) {
   field("mean", config.standardization.mean);
   field("deviation", config.standardization.deviation);
   field("inputs", config.inputs);
+  field("frequency_max", config.frequency_max);
   field("link", config.output.link);
   field("lowest", config.output.lowest);
   field("highest", config.output.highest);

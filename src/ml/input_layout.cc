@@ -11,13 +11,15 @@
 
 #include "base/error.h"
 #include "base/json_text.h"
+#include "ml/kernel/kernel_table.h"
 #include "ml/topology.h"
 
 namespace gradmill::ml {
 namespace {
 
-constexpr std::array<std::string_view, 8> kEncodingNames = {
-    "ignored", "dense", "number", "one-hot", "embedding", "statistics", "code", "bag"};
+constexpr std::array<std::string_view, 9> kEncodingNames = {
+    "ignored", "dense", "number", "one-hot", "embedding", "statistics", "code", "bag", "periodic"};
+constexpr std::uint32_t kPeriodicWidthMax = 64;
 constexpr std::uint32_t kVocabularyMax = 1U << 24U;  // Floats hold larger ids inexactly.
 
 void require_of_layout(bool condition, const char* defect) {
@@ -34,8 +36,12 @@ FieldOffsets offsets_after(const InputLayout& layout, const InputField& field, F
   return at;
 }
 
+FieldOffsets first_offsets(const InputLayout& layout) {
+  return {.input = std::size_t{layout.periodic_fields()} * layout.periodic_width};
+}
+
 FieldOffsets layout_totals(const InputLayout& layout) {
-  FieldOffsets totals;
+  FieldOffsets totals = first_offsets(layout);
   for (const InputField& field : layout.fields) {
     totals = offsets_after(layout, field, totals);
   }
@@ -98,6 +104,8 @@ std::uint32_t InputLayout::inputs_of(const InputField& field) const {
       return field.width;
     case InputEncoding::kNumber:
       return std::max(1U, static_cast<std::uint32_t>(field.edges.size()));
+    case InputEncoding::kPeriodic:
+      return 1;
     case InputEncoding::kOneHot:
       return field.vocabulary;
     default:
@@ -106,7 +114,7 @@ std::uint32_t InputLayout::inputs_of(const InputField& field) const {
 }
 
 std::vector<FieldOffsets> InputLayout::offsets() const {
-  std::vector<FieldOffsets> all(fields.size() + 1);
+  std::vector<FieldOffsets> all(fields.size() + 1, first_offsets(*this));
   for (std::size_t n = 0; n < fields.size(); ++n) {
     all[n + 1] = offsets_after(*this, fields[n], all[n]);
   }
@@ -125,6 +133,15 @@ std::uint32_t InputLayout::embedding_rows() const {
   return static_cast<std::uint32_t>(layout_totals(*this).embedding);
 }
 
+std::uint32_t InputLayout::periodic_fields() const {
+  return static_cast<std::uint32_t>(
+      std::ranges::count(fields, InputEncoding::kPeriodic, &InputField::encoding));
+}
+
+std::size_t InputLayout::periodic_size() const {
+  return kFrequencies * periodic_fields() * (2 + periodic_width);
+}
+
 std::size_t InputLayout::statistics_size() const { return layout_totals(*this).table; }
 
 std::string InputLayout::text() const {
@@ -134,6 +151,9 @@ std::string InputLayout::text() const {
   nlohmann::json json = {{"clip", clip}, {"statistics", statistics}};
   if (cross_inputs > 0) {
     json["cross_inputs"] = cross_inputs;
+  }
+  if (periodic_width > 0) {
+    json["periodic_width"] = periodic_width;
   }
   for (const InputField& field : fields) {
     nlohmann::json entry;
@@ -164,6 +184,9 @@ InputLayout InputLayout::from_text(std::string_view text) {
     if (json.contains("cross_inputs")) {
       layout.cross_inputs = parse_layout_size(json["cross_inputs"], kUnitsMax);
     }
+    if (json.contains("periodic_width")) {
+      layout.periodic_width = parse_layout_size(json["periodic_width"], kPeriodicWidthMax);
+    }
     for (const nlohmann::json& field : json.at("fields")) {
       layout.fields.push_back(parse_input_field(field));
     }
@@ -174,6 +197,8 @@ InputLayout InputLayout::from_text(std::string_view text) {
   require_of_layout(layout.clip >= 1, "the clip must be at least 1");
   require_of_layout(layout.fields.front().encoding != InputEncoding::kCode,
                     "a code must follow its number");
+  require_of_layout(layout.periodic_fields() == 0 || layout.periodic_width > 0,
+                    "periodic embeddings need a width");
   const FieldOffsets totals = layout_totals(layout);
   require_of_layout(totals.value <= kUnitsMax && totals.input + layout.cross_inputs <= kUnitsMax &&
                         totals.embedding <= kVocabularyMax && totals.table <= kParametersMax,

@@ -23,6 +23,8 @@ enum class InputEncoding : std::uint8_t {
   kStatistics,
   kCode,  ///< Like kStatistics, for the exact value of the preceding kNumber field.
   kBag,   ///< (id, weight) pairs: a weighted sum of embeddings.
+  /// A standardised number: its smoothly clipped value, and its PeriodicEmbedding.
+  kPeriodic,
 };
 
 /// Consecutive values of a compact row.
@@ -78,11 +80,16 @@ struct InputLayout {
   std::uint32_t statistics = 0;  ///< Inputs per kStatistics or kCode field.
   /// This many of the first CompactRows::cross_inputs follow the dense inputs of the fields.
   std::uint32_t cross_inputs = 0;
+  /// The outputs of each periodic embedding. They precede the dense inputs of the fields.
+  std::uint32_t periodic_width = 0;
 
   [[nodiscard]] bool empty() const { return fields.empty(); }
   [[nodiscard]] std::uint32_t row_width() const;
   [[nodiscard]] std::uint32_t dense_inputs() const;
   [[nodiscard]] std::uint32_t embedding_rows() const;
+  [[nodiscard]] std::uint32_t periodic_fields() const;
+  /// Returns the number of parameters of all periodic embeddings.
+  [[nodiscard]] std::size_t periodic_size() const;
   /// Returns the total size of the tables of statistics, each [vocabulary + 1, statistics]. Row 0
   /// is for unknown ids.
   [[nodiscard]] std::size_t statistics_size() const;

@@ -118,7 +118,7 @@ class Learner {
     return std::nullopt;
   }
 
-  // A learner may offer further candidates.
+  // A learner may offer larger candidates.
 
   /// Returns whether the learning curves of these fits suggest that larger() would do better.
   [[nodiscard]] virtual bool underfits(std::span<const FitRecord* const> /*fits*/,
@@ -127,12 +127,6 @@ class Learner {
   }
   /// Returns a candidate with more capacity, or null.
   [[nodiscard]] virtual LearnerPtr larger(Growth /*growth*/) const { return nullptr; }
-  /// Returns trial `number` of a random search around this candidate, or null. It must depend only
-  /// on the arguments. `listed` are all candidates of the job.
-  [[nodiscard]] virtual LearnerPtr variation(std::uint32_t /*number*/,
-                                             std::span<const LearnerPtr> /*listed*/) const {
-    return nullptr;
-  }
 
  private:
   Problem problem_;

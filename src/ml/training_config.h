@@ -69,8 +69,7 @@ struct TrainingConfig {
   /// of weights with fan-in n is multiplied by sqrt(this value / n), so that one setting suits both
   /// narrow and wide layers. Biases are not affected. 0 disables the scaling.
   std::uint32_t learning_rate_fan_in = 0;
-  double dropout_fade = 0;   ///< The final fraction of training over which dropout anneals to 0.
-  std::uint32_t search = 0;  ///< The number of hyperparameter search candidates; 0 disables search.
+  double dropout_fade = 0;  ///< The final fraction of training over which dropout anneals to 0.
   /// Scales up an ensemble member's initial weights for all input features except piecewise-linear
   /// bins, so that the network learns a column's overall trend before its detail. A value of 1
   /// makes those weights as large as in a network without bins; 0 leaves them unchanged.
@@ -87,6 +86,8 @@ struct TrainingConfig {
   double input_l1 = 0;          ///< The L1 shrinkage of the first layer, relative to its step size.
   double relevance_power = 0;   ///< A member scales each input by its relevance to this power.
   double output_init_scale = 0;  ///< Multiplies the last layer's initial weights, unless it is 0.
+  /// The highest initial frequency of periodic embeddings, in cycles per standard deviation.
+  double frequency_max = 3;
 
   friend bool operator==(const TrainingConfig&, const TrainingConfig&) = default;
 };
@@ -95,9 +96,8 @@ struct TrainingConfig {
 inline constexpr std::uint32_t kEpochsMax = 1'000'000'000;
 inline constexpr std::uint32_t kStepsMax = 1'000'000'000;
 inline constexpr std::uint32_t kBatchMax = 1'000'000'000;
-/// Upper limits on the number of ensemble members and of search candidates.
+/// The upper limit on the number of ensemble members.
 inline constexpr std::uint32_t kMembersMax = 64;
-inline constexpr std::uint32_t kCandidatesMax = 1024;
 
 /// Identifies a task within its job: its one-based round, the total rounds, and its shard index.
 struct TaskPosition {

@@ -79,8 +79,8 @@ ml::HyperparameterValues hyperparameters(const JobSpecification& specification,
     all.emplace_back("weighted", "true");
   }
   if (const EnsemblePlan* const ensemble = specification.ensemble()) {
-    if (ensemble->portfolio.search > 0) {
-      all.emplace_back("search", std::to_string(ensemble->portfolio.search));
+    if (ensemble->portfolio.further > 0) {
+      all.emplace_back("search", std::to_string(ensemble->portfolio.further));
     }
     return all;
   }

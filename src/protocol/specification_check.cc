@@ -31,12 +31,13 @@ void check_fields(const EnsemblePlan& plan) {
   const ml::Portfolio& portfolio = plan.portfolio;
   require_input(portfolio.growth_steps <= ml::kGrowthStepsMax, "there are too many growth steps");
   require_input(
-      portfolio.listed() > 0 && portfolio.listed() <= ml::kListedCandidatesMax &&
-          portfolio.pilot_folds > 0 && portfolio.search <= ml::kCandidatesMax,
+      portfolio.further < portfolio.candidates.size() &&
+          portfolio.listed() <= ml::kListedCandidatesMax && portfolio.pilot_folds > 0 &&
+          portfolio.further <= ml::kFurtherCandidatesMax,
       fmt::format(
-          "an ensemble requires a pilot fold, 1 to {} candidates and at most {} search trials",
+          "an ensemble requires a pilot fold, 1 to {} candidates and at most {} further ones",
           ml::kListedCandidatesMax,
-          ml::kCandidatesMax));
+          ml::kFurtherCandidatesMax));
   require_input(portfolio.folds() >= 1 && portfolio.folds() <= ml::kMembersMax,
                 fmt::format("an ensemble requires 1 to {} folds", ml::kMembersMax));
   require_input(
@@ -49,8 +50,6 @@ void check_fields(const EnsemblePlan& plan) {
     problem.target_min = portfolio.problem().target_min;
     require_input(problem == portfolio.problem() && learner->folds() == portfolio.folds(),
                   "all candidates must share their columns, folds and objective");
-    require_input(portfolio.search == 0 || learner->variation(0, portfolio.candidates) != nullptr,
-                  "a search requires candidates that can be varied");
     parameters += learner->cost(1).parameters;
   }
   require_input(

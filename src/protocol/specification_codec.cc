@@ -57,7 +57,7 @@ void visit_fields(MaybeConst<RoundsPlan> auto& plan, const auto& field) {
 void visit_fields(MaybeConst<EnsemblePlan> auto& plan, const auto& field) {
   visit_training_fields(plan, field);
   field("candidates", plan.portfolio.candidates);
-  field("search", plan.portfolio.search);
+  field("further", plan.portfolio.further);
   field("pilot_folds", plan.portfolio.pilot_folds);
   field("may_grow", plan.portfolio.may_grow);
   field("is_temporal", plan.portfolio.is_temporal);

@@ -43,7 +43,7 @@ struct TaskId {
 
 enum class Operation {
   kTrainShard,  ///< Computes one shard's weight update for a round.
-  kFit,         ///< Trains an ensemble member or a search trial. Resumable.
+  kFit,         ///< Trains an ensemble member. Resumable.
   kFitRound,    ///< One shard's part of a round of a fit; see ml/rounds/fit_in_rounds.h.
   kPredict,     ///< Predicts a batch of rows; the output is packed() predictions.
   kEmbed,       ///< Like kPredict, but with the embeddings of the model's backbone.

@@ -83,7 +83,8 @@ TEST(ClientCompletion, CompletesCommandsSubcommandsAndArguments) {
   EXPECT_EQ(values({"job", "submit"}), (Words{"train", "predict"}));
   EXPECT_EQ(values({"job", "show"}), Words{"latest"});
   EXPECT_EQ(values({"job", "show", "j"}, "--p"), (Words{"--profile"}));
-  EXPECT_EQ(values({"job", "submit", "train", "--preset"}), (Words{"auto", "fast", "accurate"}));
+  EXPECT_EQ(values({"job", "submit", "train", "--preset"}),
+            (Words{"auto", "fast", "accurate", "best"}));
   EXPECT_EQ(values({"job", "submit", "train"}, "--server-optimizer=m"), Words{"momentum"});
   EXPECT_EQ(values({"fault", "set", "all"}), (Words{"low", "mid", "high"}));
   EXPECT_TRUE(complete({"model", "import"}, "").is_file);

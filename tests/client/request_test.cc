@@ -182,10 +182,11 @@ TEST(Request, UsesTheDefaultRecipeWithoutRoundOptions) {
   EXPECT_FALSE(read(submit_args({"--preset", "auto", "--rounds", "2"})).uses_default_recipe());
   EXPECT_TRUE(
       read({"host", "9000", "data", "--preset", "fast", "--epochs=2"}).uses_default_recipe());
-  const TrainRequest changed = read({"train", "--search", "a.csv", "b.csv", "--dropout", "0"});
-  EXPECT_EQ(changed.rule.search, 32U);
+  const TrainRequest changed = read({"train", "--search", "5", "a.csv", "b.csv", "--dropout", "0"});
+  EXPECT_EQ(changed.search, 5U);
   EXPECT_EQ(changed.tables, (Words{"a.csv", "b.csv"}));
-  EXPECT_EQ(changed.given, (decltype(changed.given){"dropout", "search"}));
+  EXPECT_EQ(changed.given, (decltype(changed.given){"dropout"}));
+  EXPECT_THROW(static_cast<void>(read({"train", "--search", "a.csv"})), Error);
 }
 
 TEST(Request, ASingleHyperparameterAdjustsTheDefaultRecipe) {
@@ -268,7 +269,8 @@ TEST(Request, ErrorsNameTheInvalidArgument) {
       {fast({"--optimizer", "gd"}), "--epochs: is required"},
       {positional_args({"--optimizer", "lion"}),
        "--optimizer: 'lion' is not gd, sgd, momentum or adam"},
-      {positional_args({"--preset", "best"}), "--preset: 'best' is not auto, fast or accurate"},
+      {positional_args({"--preset", "finest"}),
+       "--preset: 'finest' is not auto, fast, accurate or best"},
       {positional_args({"--activation", "gelu"}), "--activation: 'gelu'"},
       {positional_args({"--server-optimizer", "sgd"}), "--server-optimizer: 'sgd'"},
       {positional_args({"--server-learning-rate", "0"}), "--server-learning-rate: '0'"},

@@ -130,7 +130,7 @@ TEST_F(Meter, TheFractionRisesThroughAllStagesAndOnlySuccessCompletesIt) {
 TEST(EnsembleProgress, WeighsTheLastStageByWhatThePilotsMeasured) {
   using Fits = std::vector<EnsembleProgress::Fit>;
   EnsembleProgress progress;
-  progress.start_stage(Fits{{0, 0}, {1, 1}}, 2, 10, 0);
+  progress.start_stage(Fits{{0, 0}, {1, 1}}, 2, 10);
   progress.advance(0, 1);
   progress.finish(0, 1);
   progress.advance(1, 0.2);  // It stops early.
@@ -139,7 +139,7 @@ TEST(EnsembleProgress, WeighsTheLastStageByWhatThePilotsMeasured) {
   EXPECT_DOUBLE_EQ(progress.fraction(), 0.2);
   EXPECT_FALSE(progress.is_steady());
 
-  progress.start_stage(Fits{{2, 0}, {3, 1}}, 4, 4, 0);
+  progress.start_stage(Fits{{2, 0}, {3, 1}}, 4, 4);
   EXPECT_TRUE(progress.is_steady());
   progress.advance(2, 1);
   progress.finish(2, 1);

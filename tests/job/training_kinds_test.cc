@@ -159,10 +159,11 @@ TEST_F(Rounds, RejectsInvalidDeltas) {
 
 class Ensembles : public KindDriver {
  protected:
-  void start_fits(std::uint32_t search = 0, std::size_t listed = 1) {
+  void start_fits(std::uint32_t further = 0, std::size_t listed = 1) {
     const ml::LearnerPtr learner = std::make_shared<ml::MlpLearner>(
         ml::TrainingConfig{.topology = {{2, 2}}, .epochs = 1, .members = 3});
-    *specification = {EnsemblePlan{{}, {std::vector(listed, learner), search}}, {BlobRef()}};
+    *specification = {EnsemblePlan{{}, {std::vector(listed + further, learner), further}},
+                      {BlobRef()}};
     definition.shard_rows = {10};
     load = [this](const BlobRef& ref) {
       for (const auto& [fit, output] : durable.outputs) {
@@ -188,7 +189,7 @@ class Ensembles : public KindDriver {
   /// Finishes a fit with weights of fit + 1, and one row whose true class leads by `margin`.
   void finish_fit(std::uint32_t fit, double margin = 0) {
     const ml::FitSpec spec = spec_of(fit);
-    const std::string network = spec.keeps_member ? network_of(static_cast<float>(fit + 1)) : "";
+    const std::string network = network_of(static_cast<float>(fit + 1));
     finish({1, fit},
            ml::encode_fit_record({spec, 1, {{spec.fold}, {0}, {}, {margin, 0}}, network}));
   }
@@ -245,19 +246,19 @@ TEST_F(Ensembles, DivergenceWaitsForEarlierMembersAndCancelsLaterMembers) {
 }
 
 TEST_F(Ensembles, TheLastStageFollowsFromAllPilotsAndSurvivesRestarts) {
-  start_fits(3);
-  diverge({1, 0});
-  finish_fit(1, 5);
-  finish_fit(3);
+  start_fits(1, 3);
+  diverge({1, 1});
+  finish_fit(2, 5);
   settle();
   resume();
-  ASSERT_THAT(tasks, ElementsAre(Key(TaskKey{1, 2})));
-  finish_fit(2);
+  ASSERT_THAT(tasks, ElementsAre(Key(TaskKey{1, 0})));
+  finish_fit(0);
   settle();
   resume();
-  EXPECT_EQ(tasks.size(), 3U + 2);
-  EXPECT_EQ(spec_of(4), (ml::FitSpec{.candidate = 3}));
-  EXPECT_EQ(reports.at(1).tasks.at(0).candidate, 3U);
+  EXPECT_EQ(tasks.size(), 2U + 3);  // The best listed candidate, and the further one.
+  EXPECT_EQ(spec_of(3), (ml::FitSpec{.candidate = 2, .fold = 1}));
+  EXPECT_EQ(spec_of(5), (ml::FitSpec{.candidate = 6}));
+  EXPECT_EQ(reports.at(2).tasks.at(0).candidate, 2U);
 }
 
 TEST_F(Ensembles, EndsBeforeItsUpperBoundIfACandidateIsDropped) {

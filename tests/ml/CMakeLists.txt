@@ -25,6 +25,7 @@ gradmill_test(ml_test unit
     train_batches_test.cc train_shard_test.cc trainer_test.cc unit_tiles_test.cc
   LINK gradmill_ml gradmill_model)
 target_compile_definitions(ml_test PRIVATE GRADMILL_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
+target_compile_definitions(ml_fit_test PRIVATE GRADMILL_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 # Some tests instantiate kernel templates directly; use this machine's widest SIMD registers.
 target_compile_options(ml_test PRIVATE -march=native)
 # Under sanitizers, optimising the kernel templates that ml_test instantiates takes minutes.

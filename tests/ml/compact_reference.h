@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <numbers>
 #include <utility>
 #include <vector>
 
@@ -43,6 +44,15 @@ inline TrainingConfig compact_rule(std::uint32_t bins = 35) {
   return rule;
 }
 
+/// Like compact_rule(), with `numbers` periodic embeddings as well.
+inline TrainingConfig periodic_rule(std::uint32_t numbers, std::uint32_t width) {
+  TrainingConfig rule = compact_rule();
+  rule.inputs.fields.insert(rule.inputs.fields.begin() + 2, numbers, {InputEncoding::kPeriodic});
+  rule.inputs.periodic_width = width;
+  rule.topology.units.front() = rule.inputs.dense_inputs();
+  return rule;
+}
+
 /// Returns random rows for `rule`. Some ids are unknown, and targets are in [0, 1).
 inline Shard compact_shard(std::uint32_t rows, const TrainingConfig& rule) {
   Shard shard = random_shard(rows, row_width(rule), rule.topology.outputs(), 1);
@@ -75,7 +85,7 @@ class CompactReference {
 
   std::vector<double> outputs(const Shard& shard, std::size_t row) {
     expand(&std::get<std::vector<float>>(shard.values)[row * shard.features]);
-    std::vector<double> z(p_.data() + last_.bias, p_.data() + embeddings_);
+    std::vector<double> z(p_.data() + last_.bias, p_.data() + frequencies_);
     for (std::size_t h = 0; h < first_.out; ++h) {
       double sum = p_[first_.bias + h];
       for (std::size_t i = 0; i < first_.in; ++i) {
@@ -115,7 +125,9 @@ class CompactReference {
     }
     for (std::size_t k = first_.bias; k < embeddings_; ++k) {
       const bool is_weight = k >= last_.weight && k < last_.bias;
-      p_[k] = p_[k] * (is_weight ? keep : 1) + rate * adam(k, g[k] / shard.rows);
+      const bool is_periodic = k >= periodic_weights_;
+      p_[k] = p_[k] * (is_weight || is_periodic ? keep : 1) +
+              (is_periodic ? 0.3 : 1) * rate * adam(k, g[k] / shard.rows);
     }
     for (std::size_t row = 0; row < accumulators_.size(); ++row) {
       const std::size_t at = embeddings_ + row * first_.out;
@@ -131,7 +143,8 @@ class CompactReference {
  private:
   void expand(const float* values) {
     using enum InputEncoding;
-    x_.clear();
+    x_.assign(waves_ / 16 * rule_.inputs.periodic_width, 0);
+    numbers_.clear();
     tokens_.clear();
     std::size_t embedding = embeddings_;
     const double* table = p_.data() + embeddings_ + accumulators_.size() * first_.out;
@@ -148,6 +161,8 @@ class CompactReference {
           const double low = field.edges[k - 1];
           x_.push_back(std::clamp((z - low) / (field.edges[k] - low), 0.0, 1.0) - 0.5);
         }
+      } else if (field.encoding == kPeriodic) {
+        numbers_.push_back(x_.emplace_back(z / std::hypot(1, z / rule_.inputs.clip)));
       } else if (field.encoding == kOneHot) {
         for (std::size_t k = 1; k <= field.vocabulary; ++k) {
           x_.push_back(id(z) == k ? 1 : 0);
@@ -166,6 +181,21 @@ class CompactReference {
         embedding += std::size_t{field.vocabulary} * first_.out;
       }
       values += field.width;
+    }
+    for_each_cosine([&](std::size_t input, std::size_t /*wave*/, std::size_t weight, double angle) {
+      x_[input] += p_[weight] * std::cos(angle);
+    });
+  }
+
+  /// Calls f(input, wave, position of the weight, angle) for each term of the periodic embeddings.
+  void for_each_cosine(const auto& f) const {
+    const std::size_t width = rule_.inputs.periodic_width;
+    for (std::size_t input = 0; input < numbers_.size() * width; ++input) {
+      for (std::size_t k = 0; k < 16; ++k) {
+        const std::size_t wave = input / width * 16 + k;
+        const double turns = p_[frequencies_ + wave] * numbers_[input / width] + p_[phases_ + wave];
+        f(input, wave, periodic_weights_ + input * 16 + k, 2 * std::numbers::pi * turns);
+      }
     }
   }
 
@@ -194,6 +224,7 @@ class CompactReference {
     for (std::size_t k = 0; k < residual.size(); ++k) {
       g[last_.bias + k] += residual[k];
     }
+    std::vector<double> of_inputs(first_.in);
     for (std::size_t h = 0; h < first_.out; ++h) {
       double delta = 0;
       for (std::size_t k = 0; k < residual.size(); ++k) {
@@ -205,11 +236,19 @@ class CompactReference {
       g[first_.bias + h] += delta;
       for (std::size_t i = 0; i < first_.in; ++i) {
         g[h * first_.in + i] += delta * x_[i];
+        of_inputs[i] += delta * p_[h * first_.in + i];
       }
       for (const auto& [at, weight] : tokens_) {
         g[at + h] += delta * weight;
       }
     }
+    for_each_cosine([&](std::size_t input, std::size_t wave, std::size_t weight, double angle) {
+      const double of_phase =
+          -2 * std::numbers::pi * std::sin(angle) * p_[weight] * of_inputs[input];
+      g[weight] += of_inputs[input] * std::cos(angle);
+      g[phases_ + wave] += of_phase;
+      g[frequencies_ + wave] += of_phase * numbers_[wave / 16];
+    });
   }
 
   double adam(std::size_t k, double g) {
@@ -223,13 +262,18 @@ class CompactReference {
   std::vector<double> p_;
   LayerView first_ = layer_views(rule_.topology).front();
   LayerView last_ = layer_views(rule_.topology).back();
-  std::size_t embeddings_ = last_.bias + last_.out;
+  std::size_t waves_ = std::size_t{16} * rule_.inputs.periodic_fields();
+  std::size_t frequencies_ = last_.bias + last_.out;
+  std::size_t phases_ = frequencies_ + waves_;
+  std::size_t periodic_weights_ = phases_ + waves_;
+  std::size_t embeddings_ = periodic_weights_ + waves_ * rule_.inputs.periodic_width;
   std::vector<std::pair<double, double>> moments_{embeddings_ + first_.in};  // Layers, then scales.
   std::vector<double> accumulators_ = std::vector<double>(rule_.inputs.embedding_rows());
   std::vector<double> scales_ = std::vector<double>(first_.in, 1);
   std::vector<double> ratios_ = scales_;
   std::vector<double> hidden_ = std::vector<double>(first_.out);
   std::vector<double> x_;
+  std::vector<double> numbers_;  // Those of the periodic embeddings, clipped.
   std::vector<std::pair<std::size_t, double>> tokens_;
   int steps_ = 0;
 };

@@ -1,4 +1,5 @@
 #include <cmath>
+#include <fstream>
 #include <string>
 #include <vector>
 
@@ -70,8 +71,45 @@ TEST(CompactRows, TrainLikeTheReferenceWhenABatchTakesTwoPasses) {
   expect_reference_steps(rule, 1100);
 }
 
-TEST(CompactRows, PredictLikeTheReferenceInAnyBatchAndInstructionSet) {
-  const TrainingConfig rule = compact_rule();
+TEST(CompactRows, TrainPeriodicEmbeddingsLikeTheReference) {
+  expect_reference_steps(periodic_rule(1, 1), 37);
+  TrainingConfig rule =
+      periodic_rule(23, 3);  // The outputs cross a panel, and end within a vector.
+  expect_reference_steps(rule, 37);
+  rule.topology.units[1] = 5;
+  expect_reference_steps(rule, 1100);
+}
+
+// periodic_gradients.py has the same network.
+TEST(PeriodicEmbeddings, HaveTheGradientOfPyTorch) {
+  const InputField number = {InputEncoding::kPeriodic};
+  const TrainingConfig rule = {.topology = {{6, 3, 2}},
+                               .activation = Activation::kTanh,
+                               .precision = Precision::kDouble,
+                               .optimizer = Optimizer::kSgd,
+                               .learning_rate = 1,
+                               .epochs = 1,
+                               .batch_size = 5,
+                               .inputs = {.fields = {number, number}, .periodic_width = 2}};
+  Shard shard = compact_shard(5, rule);
+  floats_of(shard) = {-2, -1.5, -1, -0.5, 0, 0.5, 1, 1.5, 2, 2.5};
+  shard.labels = {0, 1, 0, 1, 0};
+  std::vector<double> start(member_spec(rule).parameter_size());
+  for (std::size_t k = 0; k < start.size(); ++k) {
+    start[k] = std::sin(static_cast<double>(k));
+  }
+  const std::vector<double> delta = parameters_from<double>(
+      train_shard(rule, prepare_samples(shard, rule), bytes_from<double>(start), {}, 1, {}).delta);
+  std::ifstream gradients(GRADMILL_SOURCE_DIR "/tests/data/periodic_gradients.txt");
+  for (std::size_t k = 0; k < delta.size(); ++k) {
+    double gradient = 0;
+    ASSERT_TRUE(gradients >> gradient);
+    const double rate = k + 4 * kFrequencies < delta.size() ? 1 : 0.3;  // Lower for the weights.
+    EXPECT_NEAR(delta[k], -rate * gradient, 1e-11) << k;
+  }
+}
+
+void expect_reference_predictions(const TrainingConfig& rule) {
   Shard shard = compact_shard(150, rule);
   floats_of(shard)[0] = 3e38F;
   CompactReference reference(rule, compact_parameters(rule));
@@ -98,6 +136,11 @@ TEST(CompactRows, PredictLikeTheReferenceInAnyBatchAndInstructionSet) {
   }
 }
 
+TEST(CompactRows, PredictLikeTheReferenceInAnyBatchAndInstructionSet) {
+  expect_reference_predictions(compact_rule());
+  expect_reference_predictions(periodic_rule(23, 3));
+}
+
 // CMakeLists.txt runs this test with each instruction set.
 TEST(CompactRows, TrainToAKnownChecksumWithAnyThreadCount) {
   TrainingConfig rule = compact_rule();
@@ -106,9 +149,14 @@ TEST(CompactRows, TrainToAKnownChecksumWithAnyThreadCount) {
   rule.epochs = rule.members = 2;
   rule.dropout = rule.category_dropout = rule.text_dropout = 0.25;
   ASSERT_TRUE(is_threaded(rule.topology, 600));
+  TrainingConfig periodic = rule;
+  periodic.inputs = periodic_rule(7, 3).inputs;
+  periodic.topology.units.front() = periodic.inputs.dense_inputs();
   for (const int threads : {1, 3}) {
     const std::string record = fitted_record(rule, compact_shard(1200, rule), {}, threads);
     EXPECT_EQ(checksum(decode_fit_record(record).parameters), 449207663703365584U);
+    const std::string other = fitted_record(periodic, compact_shard(1200, periodic), {}, threads);
+    EXPECT_EQ(checksum(decode_fit_record(other).parameters), 18429189182909551243U);
   }
 }
 
@@ -143,7 +191,7 @@ TEST(CompactRows, FitPredictsItsHeldOutBlocksWithoutReadingTheirLabels) {
 
 TEST(InputLayout, RoundTripsThroughTextAndRejectsInvalidFields) {
   using enum InputEncoding;
-  for (const InputLayout& layout : {compact_rule().inputs, InputLayout()}) {
+  for (const InputLayout& layout : {periodic_rule(2, 3).inputs, InputLayout()}) {
     EXPECT_TRUE(InputLayout::from_text(layout.text()) == layout);
   }
   for (const InputField& field : std::vector<InputField>{{kBag, 3, 5},
@@ -151,6 +199,7 @@ TEST(InputLayout, RoundTripsThroughTextAndRejectsInvalidFields) {
                                                          {kNumber, 1, 0, {1, 1}},
                                                          {kIgnored, 1, 0, {1, 2}},
                                                          {kCode, 1, 5},
+                                                         {kPeriodic},
                                                          {kOneHot, 1, 70'000}}) {
     const std::string text = InputLayout{.fields = {field}}.text();
     EXPECT_THROW((void)InputLayout::from_text(text), Error) << text;

@@ -12,14 +12,9 @@ inline double other_value(const Hyperparameter& parameter) {
 
 /// Sets the hyperparameter to a non-default value and adjusts dependent settings to stay valid.
 inline void set_other_value(const Hyperparameter& parameter, TrainingConfig& rule) {
-  if (parameter.name == "epochs" || parameter.name == "members" || parameter.name == "search") {
+  if (parameter.name == "epochs" || parameter.name == "members") {
     rule.steps_per_round = 0;
     rule.epochs = 1;
-  }
-  if (parameter.name == "search") {
-    rule.members = 2;
-    rule.activation = Activation::kRelu;
-    rule.topology.units = {rule.topology.features(), 4, rule.topology.outputs()};
   }
   parameter.set(rule, other_value(parameter));
 }

@@ -3,7 +3,7 @@
 #include <cmath>
 #include <functional>
 #include <list>
-#include <set>
+#include <ranges>
 #include <string>
 #include <vector>
 
@@ -11,9 +11,9 @@
 
 #include "base/error.h"
 #include "ml/ensemble/ensemble_selection.h"
+#include "ml/learners/mlp/growth.h"
 #include "ml/learners/mlp/mlp_learner.h"
 #include "ml/learners/mlp/mlp_member.h"
-#include "ml/learners/mlp/search.h"
 #include "ml/parameter_bytes.h"
 
 namespace gradmill::ml {
@@ -30,7 +30,7 @@ class PortfolioJob : public testing::Test {
     for (Stage stage; !(stage = next_stage(portfolio, done)).fits.empty();) {
       for (const FitSpec& spec : stage.fits) {
         const TrainingConfig rule = config_of(spec.candidate);
-        const std::string network(spec.keeps_member ? network_bytes(rule) : 0, '\0');
+        const std::string network(network_bytes(rule), '\0');
         const double error = error_of(spec.candidate);
         const HeldOut held_out = {{spec.fold}, {0}, {}, {error}};
         done.push_back(decode_fit_record(records.emplace_back(encode_fit_record(
@@ -126,13 +126,34 @@ TEST_F(PortfolioJob, GrowsStepByStepUntilAStepGainsLittle) {
   }
 }
 
-TEST_F(PortfolioJob, RetrainsTheBestTrialAndSurvivesDivergence) {
-  portfolio.search = 4;
-  run([](std::uint32_t candidate) {
+TEST_F(PortfolioJob, FurtherCandidatesExtendTheJobWithoutThemAndMayDiverge) {
+  const auto error_of = [](std::uint32_t candidate) {
     return candidate == 8 ? 0.1 : candidate % 2 == 1 ? NAN : 1.0;
-  });
-  EXPECT_EQ(networks(), std::vector(4, member_spec(config_of(8))));
-  EXPECT_EQ(selection.out_of_fold.outputs, std::vector(4, 0.1));
+  };
+  const auto specs = [&] {
+    return done | std::views::transform(&FitRecord::spec) | std::ranges::to<std::vector>();
+  };
+  for (const bool is_temporal : {false, true}) {
+    portfolio = {.candidates = {3, learner}, .pilot_folds = 2, .is_temporal = is_temporal};
+    run(error_of);
+    const std::vector<FitSpec> shorter = specs();
+    portfolio.candidates.resize(3 + 4, std::make_shared<MlpLearner>(grown_config(base)));
+    portfolio.further = 4;
+    run(error_of);
+    EXPECT_TRUE(std::ranges::starts_with(specs(), shorter));
+    EXPECT_EQ(networks(), std::vector(4, member_spec(config_of(8))));
+
+    // A stopped job has the model of its complete candidates.
+    std::vector<double> before;
+    for (std::size_t fits = shorter.size(); fits <= done.size(); ++fits) {
+      const std::vector<double> outputs =
+          select_ensemble(portfolio, std::span(done).first(fits)).out_of_fold.outputs;
+      EXPECT_TRUE(may_change_model(portfolio, done[fits - 1].spec) || outputs == before) << fits;
+      EXPECT_TRUE(before.empty() || outputs.front() <= before.front());
+      before = outputs;
+    }
+    EXPECT_EQ(before.front(), 0.1);
+  }
 }
 
 TEST_F(PortfolioJob, ATemporalJobIsScoredOnItsLatestRowsAndRefitted) {
@@ -142,17 +163,6 @@ TEST_F(PortfolioJob, ATemporalJobIsScoredOnItsLatestRowsAndRefitted) {
   EXPECT_EQ(done.back().spec, (FitSpec{.candidate = 2, .fold = 3}));
   EXPECT_EQ(selection.out_of_fold.rows, std::vector{portfolio.folds()});
   EXPECT_EQ(members.size(), 4U);
-}
-
-TEST_F(PortfolioJob, TheSearchIsVariedAndBoundedInWork) {
-  portfolio.search = 94;
-  std::set<std::vector<std::uint32_t>> shapes;
-  for (std::uint32_t candidate = 6; candidate < 100; ++candidate) {
-    const TrainingConfig rule = config_of(candidate);
-    shapes.insert(rule.topology.units);
-    EXPECT_LE(fit_work(rule, 1), 4 * fit_work(base, 1));
-  }
-  EXPECT_GE(shapes.size(), 8U);
 }
 
 TEST_F(PortfolioJob, RejectsDefectiveRecords) {

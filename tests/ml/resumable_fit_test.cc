@@ -21,9 +21,9 @@ class ResumableFit : public testing::Test {
  protected:
   ResumableFit() { yield.request_stop(); }
 
-  /// Fits 0 and 1 are members, 2 is a search trial and 3 is a refit.
+  /// Fit 3 is a refit.
   static FitSpec spec_of(std::uint32_t fit) {
-    return {.fold = fit % 2, .refit_epoch = fit == 3 ? 5U : 0U, .keeps_member = fit != 2};
+    return {.fold = fit % 2, .refit_epoch = fit == 3 ? 5U : 0U};
   }
 
   [[nodiscard]] FitResult run(std::uint32_t fit,

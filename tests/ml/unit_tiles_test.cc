@@ -203,7 +203,7 @@ TYPED_TEST(UnitTilesTest, TransposePanelsTurnsPanelsOverOutputsIntoPanelsOverInp
       const std::size_t spill = TestFixture::kCount * kPanelUnits<TypeParam>;
       AlignedArray<TypeParam> to(size + spill);
       std::fill_n(to.data(), to.size(), TypeParam(77));
-      transpose_panels(to.data(), from.data(), out, in);
+      transpose_panels(to.data(), from.data(), out, in, this->padded(in) / TestFixture::kCount);
       for (std::size_t i = 0; i < this->padded(in); ++i) {
         for (std::size_t o = 0; o < out; ++o) {
           const TypeParam expected = i < in ? matrix.data()[o * in + i] : 0;

@@ -57,19 +57,21 @@ TEST(LocalTraining, TheBudgetBoundsTheSearch) {
   ml::Shard sample = formats::decode_rows(formats::view_shard(*shard.bytes), 0, 60);
   sample.labels.clear();
   ml::Portfolio search = portfolio;
-  search.search = 256;
+  search.further = 256;
+  search.candidates.resize(portfolio.listed() + 256, portfolio.candidates.front());
+  const ml::Portfolio longest = search;
   const double total = ml::job_work_max(search, 1000);
   EXPECT_EQ(work_per_slot(search, 1000, {1}), total);
   EXPECT_GT(work_per_slot(search, 1000, {8}), total / 8);
   EXPECT_LT(work_per_slot(search, 1000, {8}), total / 6);
-  search.search = 2;
+  search.further = 2;
+  search.candidates.resize(portfolio.listed() + 2);
   search.members_max = 1;
   EXPECT_LT(work_per_slot(search, 1000, {.slots = 32, .shards = 32}),
             ml::job_work_max(search, 1000) / 8);
-  EXPECT_EQ(candidates_within_budget(std::chrono::hours(100), portfolio, networks, 60, sample),
-            256U);
+  EXPECT_EQ(candidates_within_budget(std::chrono::hours(100), longest, networks, 60, sample), 256U);
   EXPECT_EQ(
-      candidates_within_budget(std::chrono::minutes(1), portfolio, networks, 1'000'000'000, sample),
+      candidates_within_budget(std::chrono::minutes(1), longest, networks, 1'000'000'000, sample),
       0U);
 }
 

@@ -7,6 +7,7 @@
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <nlohmann/json.hpp>
 
 #include "base/diagnostic_texts.h"
 #include "base/error.h"
@@ -180,7 +181,6 @@ TEST(Recipe, ComparesCandidatesUnlessTheTableIsTinyOrTheNetworkIsGiven) {
   };
   TrainingOptions automatic = parse_training_options({});
   EXPECT_EQ(candidates(600, automatic), 4U);
-  EXPECT_EQ(candidates(600, parse_training_options({{"search", "3"}})), 7U);
   automatic = with(automatic, {{"learners", "mlp"}});
   EXPECT_EQ(candidates(600, automatic), 3U);
   EXPECT_EQ(candidates(100, automatic), 1U);
@@ -189,11 +189,33 @@ TEST(Recipe, ComparesCandidatesUnlessTheTableIsTinyOrTheNetworkIsGiven) {
 
 TEST(Recipe, ReportsCandidatesBeyondTheParameterLimit) {
   const TrainingJob job = job_of({text_of(tree_rows(100))}, small_recipe());
-  std::vector<ml::LearnerPtr> candidates(3, job.specification.learner());
-  EXPECT_TRUE(limit_parameters(candidates, 5).empty());
-  EXPECT_THAT(limit_parameters(candidates, 100'000'000).at(0).message,
-              testing::HasSubstr("only 1 of 3 candidates"));
-  EXPECT_EQ(candidates.size(), 1U);
+  ml::TrainingConfig large = first_candidate(job);
+  large.topology.units = {large.topology.features(), 4096, 4096, large.topology.outputs()};
+  const ml::LearnerPtr small = job.specification.learner();
+  ml::Portfolio portfolio = {.candidates = {small, small, small}, .further = 2};
+  EXPECT_TRUE(limit_parameters(portfolio).empty());
+  portfolio.candidates.insert(
+      portfolio.candidates.begin() + 1, 6, std::make_shared<ml::MlpLearner>(large));
+  portfolio.further += 6;
+  EXPECT_THAT(limit_parameters(portfolio).at(0).message, testing::HasSubstr("of 9 candidates"));
+  EXPECT_EQ(portfolio.listed(), 1U);
+  EXPECT_EQ(portfolio.candidates.back(), small);
+}
+
+TEST(Recipe, EachPresetExtendsTheCandidatesOfTheOneBefore) {
+  std::vector<nlohmann::json> before;
+  for (const OptionValues& values : std::vector<OptionValues>{
+           {}, {{"search", "2"}}, {{"preset", "accurate"}}, {{"preset", "best"}}}) {
+    const TrainingJob job = job_of({text_of(tree_rows(600))}, parse_training_options(values));
+    std::vector<nlohmann::json> settings;
+    for (const ml::LearnerPtr& candidate : job.specification.ensemble()->portfolio.candidates) {
+      EXPECT_FALSE(std::ranges::contains(settings, candidate->settings()));
+      settings.push_back(candidate->settings());
+    }
+    EXPECT_GT(settings.size(), before.size());
+    EXPECT_TRUE(std::ranges::starts_with(settings, before));
+    before = settings;
+  }
 }
 
 TEST(Recipe, UsesTheLogLinkOnlyForNonNegativeTargetsWithALongTail) {

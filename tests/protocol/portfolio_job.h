@@ -19,7 +19,7 @@ inline JobSpecification portfolio_job() {
   rule.inputs.fields = {{ml::InputEncoding::kNumber}, {ml::InputEncoding::kEmbedding, 1, 40}};
   ml::TrainingConfig other = rule;
   other.output = {ml::Link::kLog, 0, 9};
-  plan.portfolio = {ml::mlp_portfolio(std::vector{rule, other}).candidates, 4, 2, true, true};
+  plan.portfolio = {ml::mlp_portfolio(std::vector{rule, other, rule}).candidates, 1, 2, true, true};
   plan.table.warnings = {"a column reveals the label"};
   plan.table.suspects_leak = true;
   plan.table.split = "time day";

@@ -50,7 +50,8 @@ Workload random_ensemble_job(Random& random, const std::string& id) {
   if (has_stages) {
     ml::Portfolio& portfolio = job.specification.ensemble()->portfolio;
     portfolio.candidates.push_back(portfolio.candidates.front());
-    portfolio.search = random.chance(0.3) ? 2 : 0;
+    portfolio.further = random.chance(0.3) ? 2 : 0;
+    portfolio.candidates.resize(2 + portfolio.further, portfolio.candidates.front());
     portfolio.may_grow = random.chance(0.5);
     portfolio.growth_steps = random.between(0U, 2U);
   }

@@ -98,10 +98,6 @@ class SimulatedLearner final : public ml::Learner {
   ml::LearnerPtr larger(ml::Growth /*growth*/) const override {
     return make_learner(folds(), seed(), behaviour_);
   }
-  ml::LearnerPtr variation(std::uint32_t /*number*/,
-                           std::span<const ml::LearnerPtr> listed) const override {
-    return listed.front();
-  }
 
  private:
   FitBehaviour behaviour_;
@@ -119,8 +115,7 @@ std::string fit_output(std::uint64_t seed, const ml::FitRequest& request) {
   const ml::FitSpec& spec = request.spec;
   const std::string hash = hash_text(std::to_string(seed) + ml::encode_fit_request(request));
   const auto logit = static_cast<double>(checksum(hash) % 4);
-  return ml::encode_fit_record(
-      {spec, 1, {{spec.fold}, {0}, {}, {logit, 0}}, spec.keeps_member ? hash : ""});
+  return ml::encode_fit_record({spec, 1, {{spec.fold}, {0}, {}, {logit, 0}}, hash});
 }
 
 std::string round_output(const BlobRef& shard,

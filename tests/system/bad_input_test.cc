@@ -71,7 +71,7 @@ TEST(BadInput, ClientOptionsAndArguments) {
   expect_refused("client", with({"--precision", "half"}), "--precision: 'half'");
   expect_refused("client", with({"--activation", "gelu"}), "--activation: 'gelu'");
   expect_refused("client", with({"--optimizer", "lion"}), "--optimizer: 'lion'");
-  expect_refused("client", with({"--preset", "best"}), "--preset: 'best'");
+  expect_refused("client", with({"--preset", "finest"}), "--preset: 'finest'");
   expect_refused("client", with({"--server-optimizer", "sgd"}), "--server-optimizer: 'sgd'");
   expect_refused("client", with({"--early-stop", "0"}), "--early-stop: '0'");
   expect_refused("client", with({"--seed", "-1"}), "--seed: '-1'");

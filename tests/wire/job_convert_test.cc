@@ -89,8 +89,8 @@ TEST(JobConvert, APortfolioRoundTripsAndEntersTheDigest) {
   EXPECT_EQ(back.training().table.warnings, job.training().table.warnings);
   ml::Portfolio& portfolio = back.ensemble()->portfolio;
   EXPECT_EQ(
-      std::tie(portfolio.search, portfolio.pilot_folds, portfolio.may_grow, portfolio.is_temporal),
-      std::tuple(4U, 2U, true, true));
+      std::tie(portfolio.further, portfolio.pilot_folds, portfolio.may_grow, portfolio.is_temporal),
+      std::tuple(1U, 2U, true, true));
   ml::TrainingConfig second =
       dynamic_cast<const ml::MlpLearner&>(*portfolio.candidates.at(1)).config();
   EXPECT_EQ(second,

@@ -206,7 +206,7 @@ describe("the work around a model", () => {
     await page.getByLabel("Time budget").fill("3600");
     await press("Train");
     await press("Cancel");
-    assert.equal((await cluster.call(`jobs/${currentJob()}`)).kind, "search");
+    assert.equal((await cluster.call(`jobs/${currentJob()}`)).kind, "ensemble");
   });
 
   it("sends requests from Swagger UI, which only its own page loads", async () => {

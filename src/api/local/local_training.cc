@@ -219,8 +219,7 @@ class LocalTraining {
         runners_[static_cast<std::size_t>(worker)].run(key, input, resources, control);
     // A partly trained member would hurt an ensemble, but is better than no model at all.
     if (task.state == TaskState::kCancelled && task.result.output.bytes != nullptr &&
-        input.learner != nullptr &&
-        key.index == ml::trial_count(definition_.specification->ensemble()->portfolio)) {
+        input.learner != nullptr && key.index == 0) {
       task.state = TaskState::kDone;
     }
     return task;

@@ -252,15 +252,14 @@ bool has_port(const Words& words, std::size_t host) {
          words[port].find_first_not_of("0123456789") == std::string::npos;
 }
 
-/// Supplies the default value of --search, the only option whose value is optional.
-Words with_search_value(Words words) {
+/// Names the alternative to --search without a value, which release 0.3 accepted.
+void reject_bare_search(const Words& words) {
   const auto search = std::find(words.begin(), words.end(), "--search");
   const bool is_completion = !words.empty() && words.front().starts_with(program::kCompleteOption);
   if (search != words.end() &&
       (search + 1 == words.end() ? !is_completion : !parse_real<double>(search[1]))) {
-    *search += "=32";
+    throw invalid_input("--search needs a number of candidates; or use --preset best");
   }
-  return words;
 }
 
 /// Spells -h as --help, unless it is an option's value, so that it is not taken for a command.
@@ -315,7 +314,8 @@ std::vector<std::string*> input_paths(Request& request) {
 
 std::optional<Request> parse_request(const Words& given, InvokedAs invoked_as) {
   const bool allows_positional = invoked_as == InvokedAs::kClient;
-  const Words words = with_long_help(with_search_value(given));
+  reject_bare_search(given);
+  const Words words = with_long_help(given);
   const std::size_t group = find_positional(words);
   if (group == words.size()) {
     return allows_positional ? parse_positional(words) : parse_without_command(words);

@@ -119,7 +119,7 @@ Query show_job(const Arguments& given) {
     write_details(console.out,
                   details,
                   format,
-                  details.status.kind == "search" || FollowedJob{details.status, {}}.is_single_fit()
+                  FollowedJob{details.status, {}}.is_single_fit()
                       ? fetch_round_reports(link, details.status)
                       : std::vector<wire::RoundReport>());
   };

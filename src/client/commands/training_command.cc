@@ -194,7 +194,6 @@ class TrainCommand {
 
   int show(FollowedJob& job) const {
     job.table = schema_;
-    candidates_to_json(planned_, job.rounds).get_to(job.candidates);
     job.validation = evaluation::validation_method(planned_);
     job.location = place_of_work(request_);
     job.is_positional = request_.is_positional;
@@ -342,9 +341,7 @@ class TrainCommand {
       show_submitted(request_.job, request_.format, console_);
       return program::kSucceeded;
     }
-    const EnsemblePlan* const ensemble = planned_.ensemble();
-    submitted.with_tasks = !request_.timing.empty() || planned_.training().table.backbone ||
-                           (ensemble != nullptr && ensemble->portfolio.search > 0);
+    submitted.with_tasks = !request_.timing.empty() || planned_.training().table.backbone;
     submitted.until = nullptr;
     std::optional<FollowedJob> job = follow_submitted(link_, submitted, progress_, console_);
     if (!job) {

@@ -101,7 +101,7 @@ Properties properties_of(const JobSpecification& job) {
            {"seed", std::to_string(learner->seed())},
            {"image shards", std::to_string(job.shards.size())}};
   }
-  if (job.ensemble() != nullptr && job.ensemble()->portfolio.listed() > 1) {
+  if (job.ensemble() != nullptr && job.ensemble()->portfolio.candidates.size() > 1) {
     all.emplace(all.begin(), "settings of", "the first candidate");
   }
   if (job.rounds()) {
@@ -316,10 +316,9 @@ void write_jobs(std::ostream& to, const std::vector<wire::JobSummary>& jobs, For
 void write_details(std::ostream& to,
                    const wire::GetJobResponse& job,
                    Format format,
-                   const std::vector<wire::RoundReport>& trials) {
+                   const std::vector<wire::RoundReport>& rounds) {
   const JobSpecification specification = decode_specification(job.specification);
-  const ordered_json candidates = candidates_to_json(specification, trials);
-  const FollowedJob followed = {job.status, trials};
+  const FollowedJob followed = {job.status, rounds};
   if (format == Format::kJson) {
     ordered_json json = job_to_json(wire::to_json(job.status));
     if (!specification.prediction()) {
@@ -331,9 +330,6 @@ void write_details(std::ostream& to,
     json["specification"] = as_json(specification);
     if (!detailed_epochs(followed).empty()) {
       json["epochs"] = epochs_to_json(followed);
-    }
-    if (!candidates.empty()) {
-      json["candidates"] = candidates;
     }
     write_json(to, json);
     return;
@@ -357,8 +353,6 @@ void write_details(std::ostream& to,
   write_properties(to, all);
   if (job.status.__isset.leaderboard) {
     write_leaderboard(to << '\n', job.status.leaderboard);
-  } else if (!candidates.empty()) {  // The search has no model yet.
-    write_candidates(to << '\n', candidates);
   }
 }
 

@@ -57,7 +57,7 @@ void add_rounds(ordered_json& to, const FollowedJob& job) {
   for (const wire::RoundReport& round : job.rounds) {
     if (!job.is_ensemble()) {
       add_round(to, round);
-    } else if (round.__isset.validation_error) {  // Search trials have no validation error.
+    } else {
       wire::MemberShown member;
       member.member = static_cast<std::int32_t>(to["members"].size() + 1);
       member.validation_error = round.validation_error;
@@ -188,9 +188,6 @@ void write_result(std::ostream& to, const FollowedJob& job, Format format) {
   }
   if (!job.output.empty()) {
     result["model"] = job.output;
-  }
-  if (!job.candidates.empty()) {
-    result["candidates"] = job.candidates;
   }
   if (job.table) {
     result["table"] = schema_to_json(*job.table);

@@ -24,8 +24,7 @@ struct FollowedJob {
   std::string validation{};  ///< See Leaderboard::validation.
   // The remaining fields are set only by the process that submitted the job.
   std::optional<table::Schema> table{};
-  std::string output{};                              ///< The path of the saved model, or empty.
-  std::vector<nlohmann::ordered_json> candidates{};  ///< Hyperparameter search candidates.
+  std::string output{};         ///< The path of the saved model, or empty.
   bool reports_epochs = false;  ///< Whether the JSON result includes the learning curve.
   std::string location{};       ///< Where the job ran, such as "on this machine".
   bool is_positional = false;   ///< See TrainRequest.

@@ -29,6 +29,9 @@ std::string remove_withdrawn_feature(nlohmann::json& specification) {
     return plan.value("quorum", 0) > 0 ? "a quorum" : "";
   }
   const nlohmann::json plan = specification.value("ensemble", nlohmann::json::object());
+  if (plan.value("search", 0) > 0) {
+    return "the earlier form of --search";
+  }
   const bool has_weights = !plan.value("initial_weights", nlohmann::json()).is_null();
   return has_weights && plan.value("runtime", "").empty() ? "--init-from" : "";
 }

@@ -155,7 +155,7 @@ class EnsembleKind final : public Kind, private FitObserver {
       }
     }
     const auto planned = static_cast<std::uint32_t>(specs_.size());
-    progress_.start_stage(unfinished, planned, stage.fit_count, ml::trial_count(portfolio));
+    progress_.start_stage(unfinished, planned, stage.fit_count);
     for (const EnsembleProgress::Fit& fit : unfinished) {
       fits_->start(fit.index, specs_[fit.index], std::exchange(suspended_[fit.index], {}), effects);
     }
@@ -200,7 +200,9 @@ class EnsembleKind final : public Kind, private FitObserver {
       return;
     }
     std::vector<ml::FitSpec> others = std::exchange(likely_fits_, {});
-    std::erase_if(others, std::not_fn(has_other_learner));
+    std::erase_if(others, [&](const ml::FitSpec& spec) {
+      return !has_other_learner(spec) || portfolio.is_further(spec.candidate);
+    });
     const auto run = [this, others, results = planned_results(), job = definition_.specification](
                          const BlobLoader& /*load*/,
                          const std::stop_token& /*stop*/) -> Continuation {
@@ -273,17 +275,21 @@ class EnsembleKind final : public Kind, private FitObserver {
                       fit,
                       job = definition_.specification,
                       earlier = accepted_,
+                      spec = specs_[summary_.round],
+                      unchanged = ValidationResult{.error = summary_.validation_error,
+                                                   .rows_left_out = summary_.rows_left_out,
+                                                   .score = summary_.score},
                       is_last = summary_.round + 1 == summary_.rounds,
                       on_nodes = validates_on_nodes_](const BlobLoader& load,
                                                       const std::stop_token& stop) -> Continuation {
       std::vector<Blob> results = earlier;
       results.push_back(hashed_copy(fit.data));
       std::optional<Task> task;
-      ValidationResult validation;
-      if (const bool has_model = results.size() > ml::trial_count(job->ensemble()->portfolio);
-          has_model && on_nodes) {
+      ValidationResult validation = unchanged;
+      if (const bool is_needed = ml::may_change_model(job->ensemble()->portfolio, spec);
+          is_needed && on_nodes) {
         task = validation_task(*job, results, is_last);
-      } else if (has_model) {
+      } else if (is_needed) {
         validation = evaluation::validate(*job, results, load, stop);
       }
       return [this, task, validation, hashed = SavedFit{results.back(), fit.report}](

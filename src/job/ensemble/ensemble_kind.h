@@ -1,4 +1,4 @@
-// Training of an ensemble, optionally after a hyperparameter search.
+// Training of an ensemble.
 #pragma once
 
 #include <memory>

@@ -7,18 +7,16 @@ namespace {
 
 /// A fit that outlasts the others of its candidate is not done yet.
 constexpr double kExpectedDoneMax = 0.95;
-/// Trials differ so much that a few say little about the rest.
-constexpr int kMeasuredTrialsMin = 8;
+/// After this many fits, their times also predict those of candidates that have not run yet.
+constexpr int kMeasuredFitsMin = 32;
 
 }  // namespace
 
 void EnsembleProgress::start_stage(std::span<const Fit> fits,
                                    std::uint32_t planned,
-                                   std::uint32_t bound,
-                                   std::uint32_t trials) {
+                                   std::uint32_t bound) {
   planned_ = planned;
   bound_ = bound;
-  trials_ = trials;
   const bool has_times = std::ranges::all_of(
       fits, [&](const Fit& fit) { return by_candidate_.contains(fit.candidate); });
   double sum = 0;
@@ -75,10 +73,7 @@ void EnsembleProgress::update_all() {
     update(fit);
     is_measured = is_measured && by_candidate_.contains(fit.candidate);
   }
-  const bool is_searching =
-      2 * trials_ >= bound_ && !open_.empty() && open_.begin()->first < trials_;
-  is_steady_ = is_searching ? all_.fits >= kMeasuredTrialsMin
-                            : planned_ == bound_ && (is_measured || bound_ == 1);
+  is_steady_ = planned_ == bound_ && (is_measured || bound_ == 1 || all_.fits >= kMeasuredFitsMin);
 }
 
 }  // namespace gradmill::job

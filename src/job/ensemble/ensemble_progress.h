@@ -19,11 +19,8 @@ class EnsembleProgress {
   };
 
   /// Begins a stage with its unfinished `fits`. All other fits below `planned` have finished, and
-  /// the job has at most `bound`, of which the first `trials` belong to a search.
-  void start_stage(std::span<const Fit> fits,
-                   std::uint32_t planned,
-                   std::uint32_t bound,
-                   std::uint32_t trials);
+  /// the job has at most `bound`.
+  void start_stage(std::span<const Fit> fits, std::uint32_t planned, std::uint32_t bound);
   /// Records the ml::FitProgress::fraction of an unfinished fit.
   void advance(std::uint32_t fit, double fraction);
   /// Records that a fit has ended after computing for `seconds`.
@@ -32,7 +29,7 @@ class EnsembleProgress {
   /// Returns Progress::fraction, which never decreases.
   [[nodiscard]] double fraction() const;
   /// Returns Progress::is_steady. While the job still chooses candidates, its remaining work is
-  /// unknown, unless most of that work is a search. Before its first step, it is starting up.
+  /// unknown. Before its first step, it is starting up.
   [[nodiscard]] bool is_steady() const { return is_steady_ && fraction() > 0; }
 
  private:
@@ -57,7 +54,6 @@ class EnsembleProgress {
   Measured all_;
   std::uint32_t planned_ = 0;
   std::uint32_t bound_ = 1;
-  std::uint32_t trials_ = 0;
   double remaining_ = 0;  // The weight of the unfinished parts of `open_`.
   bool is_steady_ = false;
 };

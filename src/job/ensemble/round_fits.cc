@@ -256,9 +256,8 @@ class RoundFits final : public RunningFits {
       fit.merged = first.progress;
     }
     const EnsemblePlan& plan = *definition_.specification->ensemble();
-    const std::uint32_t step = index <= ml::trial_count(plan.portfolio)
-                                   ? kFirstMemberStep
-                                   : later_member_step(fraction_before, first.progress.fraction);
+    const std::uint32_t step =
+        index == 0 ? kFirstMemberStep : later_member_step(fraction_before, first.progress.fraction);
     const std::uint64_t answer_bytes_max = fit.rounds->answer_bytes_max();
     for (std::uint32_t shard = 0; shard < definition_.shard_rows.size(); ++shard) {
       Task& task = effects.tasks.emplace_back(

@@ -15,7 +15,7 @@
 namespace gradmill::ml {
 
 auto as_tuple(MaybeConst<FitSpec> auto& spec) {
-  return std::tie(spec.candidate, spec.fold, spec.refit_epoch, spec.keeps_member);
+  return std::tie(spec.candidate, spec.fold, spec.refit_epoch);
 }
 auto as_tuple(MaybeConst<Stage> auto& stage) {
   return std::tie(stage.fits, stage.fit_count, stage.likely_fits);

@@ -48,12 +48,14 @@ class WholeFits final : public RunningFits {
         },
         effects);
     ++speculative_round_;
+    const ml::Portfolio& portfolio = definition_.specification->ensemble()->portfolio;
     const auto work = [&](const ml::FitSpec& spec) {
-      const ml::Portfolio& portfolio = definition_.specification->ensemble()->portfolio;
       return portfolio.candidate(spec.candidate)->cost(definition_.shard_rows.front()).work;
     };
     std::vector<ml::FitSpec> longest_first(likely.begin(), likely.end());
-    std::ranges::stable_sort(longest_first, std::greater(), work);
+    std::ranges::stable_sort(longest_first, std::greater(), [&](const ml::FitSpec& spec) {
+      return portfolio.is_further(spec.candidate) ? 0 : work(spec);  // Those keep their order.
+    });
     for (const ml::FitSpec& spec : longest_first) {
       const TaskKey key = {speculative_round_, first++};
       if (work(spec) >= kSpeculativeWorkMin && find(spec) == tasks_.end()) {

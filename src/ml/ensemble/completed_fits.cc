@@ -31,7 +31,7 @@ std::uint32_t pilot_fold_count(const Portfolio& portfolio) {
   if (portfolio.is_temporal) {
     return 1;
   }
-  const bool has_choice = portfolio.listed() > 1 || portfolio.may_grow || portfolio.search > 0;
+  const bool has_choice = portfolio.listed() > 1 || portfolio.may_grow;
   return has_choice ? std::min(portfolio.pilot_folds, portfolio.members()) : portfolio.members();
 }
 
@@ -40,24 +40,14 @@ CompletedFits::CompletedFits(const Portfolio& portfolio, std::span<const FitReco
   std::set<std::uint32_t> diverged;
   for (const FitRecord& record : done) {
     const FitSpec& spec = record.spec;
-    if (record.best_epoch == 0 || diverged.contains(spec.candidate)) {
+    // The search trials of release 0.3 have no parameters either.
+    if (record.parameters.empty() || diverged.contains(spec.candidate)) {
       diverged.insert(spec.candidate);
       candidates_.erase(spec.candidate);
       continue;
     }
     CandidateFits& fits = candidates_[spec.candidate];
-    if (portfolio.is_temporal && !fits.folds.empty()) {
-      require_consistent_fits(spec.keeps_member);
-      fits.refits.push_back(&record);
-      continue;
-    }
-    // Any other fit repeats a search trial.
-    if (portfolio.is_temporal || spec.fold == fits.folds.size()) {
-      fits.folds.push_back(&record);
-    }
-    if (spec.keeps_member) {
-      fits.members.push_back(&record);
-    }
+    (portfolio.is_temporal && !fits.folds.empty() ? fits.refits : fits.folds).push_back(&record);
   }
 }
 

@@ -14,9 +14,8 @@ namespace gradmill::ml {
 [[nodiscard]] std::uint32_t pilot_fold_count(const Portfolio& portfolio);
 
 struct CandidateFits {
-  std::vector<const FitRecord*> folds{};    ///< The scored fits by fold, or the backtest.
-  std::vector<const FitRecord*> members{};  ///< Those of them that kept their member.
-  std::vector<const FitRecord*> refits{};   ///< The members that follow a backtest.
+  std::vector<const FitRecord*> folds{};   ///< The scored fits by fold, or the backtest.
+  std::vector<const FitRecord*> refits{};  ///< The members that follow a backtest.
 };
 
 /// Concatenates held-out predictions. Throws Error(kFailed) if only some have weights.

@@ -1,4 +1,4 @@
-// The progress of a fit: the training of one ensemble member or search trial.
+// The progress of a fit: the training of one ensemble member.
 #pragma once
 
 #include <cmath>

@@ -15,7 +15,8 @@ void archive_fit_spec(auto& archive, auto& spec) {
   archive.field(spec.candidate);
   archive.field(spec.fold);
   archive.field(spec.refit_epoch);
-  archive.field(spec.keeps_member);
+  bool unused = true;  // The stored results of release 0.3 have this field.
+  archive.field(unused);
 }
 
 /// Lists all fields except the parameters, which are not copied when they are read.
@@ -96,7 +97,7 @@ std::string fit_record_defect(std::string_view bytes,
     return "it belongs to another fit";
   }
   if (record.best_epoch == 0 || !has_valid_shape(record.held_out, learner.problem()) ||
-      !(spec.keeps_member ? learner.accepts(record.parameters) : record.parameters.empty())) {
+      !learner.accepts(record.parameters)) {
     return "it does not match the hyperparameters";
   }
   return has_valid_numbers(record.held_out) ? "" : "it is not finite";

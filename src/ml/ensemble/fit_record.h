@@ -21,7 +21,6 @@ struct FitSpec {
   std::uint32_t fold = 0;
   /// If positive, nothing is held out, and the result is the model after this epoch.
   std::uint32_t refit_epoch = 0;
-  bool keeps_member = true;  ///< A search trial returns only predictions.
 
   friend bool operator==(const FitSpec&, const FitSpec&) = default;
 };

@@ -34,7 +34,7 @@ std::vector<std::uint32_t> non_bin_features(const SampleRows<T>& samples) {
 
 std::vector<std::uint32_t> non_bin_features(const InputLayout& layout) {
   std::vector<std::uint32_t> features;
-  std::uint32_t first = 0;
+  auto first = static_cast<std::uint32_t>(layout.offsets().front().input);
   for (const InputField& field : layout.fields) {
     const std::uint32_t inputs = layout.inputs_of(field);
     for (std::uint32_t k = 0; k < (field.encoding == InputEncoding::kNumber ? 1 : inputs); ++k) {
@@ -115,7 +115,7 @@ FitStart<T> prepare_fit(const TrainingConfig& rule,
                     rule.inputs.empty() ? non_bin_features(samples) : non_bin_features(rule.inputs),
                     start.parameters);
   clear_unseen_embeddings(
-      rule, samples, rows, start.parameters.data() + parameter_count(rule.topology));
+      rule, samples, rows, start.parameters.data() + member_spec(rule).dense_size());
   return start;
 }
 

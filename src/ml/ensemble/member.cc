@@ -184,12 +184,12 @@ class MemberTraining {
       return result;
     }
     trainer_.kernel().set_stop_token({});  // A cancelled fit needs its predictions too.
-    result.delta = encode_fit_record(
-        {.spec = spec_,
-         .best_epoch = state_.best_epoch,
-         .held_out =
-             predict_fold<T>(rule_, samples_, rows_.held_out, trainer_.kernel(), block.data()),
-         .parameters = spec_.keeps_member ? std::string_view(parameters) : std::string_view()});
+    result.delta =
+        encode_fit_record({.spec = spec_,
+                           .best_epoch = state_.best_epoch,
+                           .held_out = predict_fold<T>(
+                               rule_, samples_, rows_.held_out, trainer_.kernel(), block.data()),
+                           .parameters = parameters});
     return result;
   }
 

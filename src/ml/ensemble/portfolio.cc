@@ -14,19 +14,12 @@
 namespace gradmill::ml {
 namespace {
 
-/// A longer list of candidates spreads the weight, so a small one is no sign of a useless
-/// candidate.
-constexpr std::uint32_t kShortListMax = 5;
 /// The limit on the work of a fit of a candidate that has grown at once.
 constexpr double kGrownWorkMax = 4e11;
 /// Each step of gradual growth triples the work, and gains at most about half as much as the step
 /// before. Growth therefore ends with the first step that lowers the loss by less than this share,
 /// which doubles with each step.
 constexpr double kGrowthGainMin = 0.02;
-
-std::uint32_t searched_finalists_max(const Portfolio& portfolio) {
-  return std::min((portfolio.search + 3) / 4, 4U);
-}
 
 /// Returns the number of fits that complete a candidate that has members for `folds` folds.
 std::uint32_t remaining_fit_count(const Portfolio& portfolio, std::uint32_t folds) {
@@ -53,15 +46,11 @@ std::uint32_t growth_fold_count(const Portfolio& portfolio) {
 
 /// Returns the index of the listed candidate `origin` after `steps` steps of growth.
 std::uint32_t grown_index(const Portfolio& portfolio, std::uint32_t origin, std::uint32_t steps) {
-  return origin + steps * portfolio.listed() + (steps > 1 ? portfolio.search : 0);
-}
-
-bool is_searched(const Portfolio& portfolio, std::uint32_t candidate) {
-  return candidate >= 2 * portfolio.listed() && candidate < grown_index(portfolio, 0, 2);
+  return origin + steps * portfolio.listed() + (steps > 1 ? portfolio.further : 0);
 }
 
 bool tries_growth(const Portfolio& portfolio, const FitSpec& spec) {
-  return spec.candidate >= portfolio.listed() && !is_searched(portfolio, spec.candidate) &&
+  return spec.candidate >= portfolio.listed() && !portfolio.is_further(spec.candidate) &&
          (portfolio.is_temporal ? spec.fold == portfolio.folds()
                                 : spec.fold < growth_fold_count(portfolio));
 }
@@ -80,17 +69,24 @@ std::vector<FitSpec> completing_fits(const Portfolio& portfolio,
   return fits;
 }
 
-/// Search trials come first, so that every later fit adds to the model. The fits of a candidate
-/// take equally long, so starting them together leaves the fewest slots idle at the end.
+/// Appends the fits of the further candidates to `fits`.
+std::vector<FitSpec> with_further_fits(const Portfolio& portfolio, std::vector<FitSpec> fits) {
+  for (std::uint32_t candidate = 2 * portfolio.listed(); portfolio.is_further(candidate);
+       ++candidate) {
+    if (portfolio.is_temporal) {
+      fits.push_back({candidate, portfolio.folds()});
+    }
+    fits.append_range(completing_fits(portfolio, candidate, candidate + 1, 0));
+  }
+  return fits;
+}
+
+/// The fits of a candidate take equally long, so starting them together leaves the fewest slots
+/// idle at the end.
 std::vector<FitSpec> pilot_fits(const Portfolio& portfolio) {
   const std::uint32_t folds = pilot_fold_count(portfolio);
   const std::uint32_t listed = portfolio.listed();
   std::vector<FitSpec> fits;
-  for (std::uint32_t n = 0; n < portfolio.search * folds; ++n) {
-    fits.push_back({.candidate = 2 * listed + n / folds,
-                    .fold = pilot_fold(portfolio, n % folds),
-                    .keeps_member = false});
-  }
   for (std::uint32_t n = 0; n < listed * folds; ++n) {
     fits.push_back({.candidate = n / folds, .fold = pilot_fold(portfolio, n % folds)});
   }
@@ -128,29 +124,27 @@ class PilotResults {
     const std::uint32_t next = grown(steps_ + 1);
     const LearnerPtr larger = portfolio_.candidate(next);
     const bool is_affordable =
-        larger != nullptr && fits_in_model({next}) &&
+        larger != nullptr && fits_in_model(*larger) &&
         (growth == Growth::kGradual || larger->cost(rows).work <= kGrownWorkMax);
     return is_affordable && portfolio_.candidate(grown(steps_))->underfits(fits, growth)
                ? std::optional(next)
                : std::nullopt;
   }
 
-  /// Returns the fits that complete the finalists, fold by fold.
+  /// Returns the fits that complete the finalists, fold by fold, and those of the further
+  /// candidates.
   [[nodiscard]] std::vector<FitSpec> final_fits() const {
-    std::vector<std::uint32_t> finalists = default_finalists();
-    if (portfolio_.search > 0) {
-      add_searched_finalists(finalists);
-    }
+    const std::vector<std::uint32_t> finalists = choose_finalists();
     std::vector<FitSpec> fits;
     for (std::uint32_t fold = 0; fold < portfolio_.members(); ++fold) {
       for (const std::uint32_t candidate : finalists) {
         const CandidateFits& done = history_.candidates().at(candidate);
-        if (portfolio_.is_temporal || fold >= done.members.size()) {
+        if (portfolio_.is_temporal || fold >= done.folds.size()) {
           fits.push_back({candidate, fold});
         }
       }
     }
-    return fits;
+    return with_further_fits(portfolio_, std::move(fits));
   }
 
  private:
@@ -213,17 +207,17 @@ class PilotResults {
     return found;
   }
 
-  [[nodiscard]] bool fits_in_model(const std::vector<std::uint32_t>& candidates) const {
-    std::uint64_t size = 0;
-    for (const std::uint32_t candidate : candidates) {
-      size += portfolio_.candidate(candidate)->cost(1).parameters;
+  [[nodiscard]] bool fits_in_model(const Learner& larger) const {
+    std::uint64_t size = larger.cost(1).parameters;
+    for (const LearnerPtr& further : std::span(portfolio_.candidates).last(portfolio_.further)) {
+      size += further->cost(1).parameters;
     }
-    return size * portfolio_.folds() <= kParametersMax;
+    return size * portfolio_.members() <= kParametersMax;
   }
 
   /// Returns the useful candidates. One that has grown at once is so costly that it must be clearly
   /// the best of its learner, and then replaces that learner's other candidates.
-  [[nodiscard]] std::vector<std::uint32_t> default_finalists() const {
+  [[nodiscard]] std::vector<std::uint32_t> choose_finalists() const {
     std::vector<std::uint32_t> tried = survivors(0, portfolio_.listed());
     if (steps_ == 0) {
       return useful_candidates(listed_);
@@ -246,9 +240,8 @@ class PilotResults {
 
   /// Returns the candidates with enough weight in `blend` to be worth their remaining folds.
   [[nodiscard]] std::vector<std::uint32_t> useful_candidates(const Selection& blend) const {
-    const double weight_min = portfolio_.listed() > kShortListMax ? 2.0 / 16 : 3.0 / 16;
+    constexpr double kWeightMin = 3.0 / 16;
     // Different learners make different errors, so even a small share of each helps.
-
     std::map<std::string, double> heaviest;
     for (const CandidateResult& result : blend.candidates) {
       double& weight = heaviest[learner_of(result.candidate)];
@@ -257,31 +250,11 @@ class PilotResults {
     std::vector<std::uint32_t> finalists;
     for (const CandidateResult& result : blend.candidates) {
       if (result.weight > 0 &&
-          result.weight >= std::min(heaviest[learner_of(result.candidate)], weight_min)) {
+          result.weight >= std::min(heaviest[learner_of(result.candidate)], kWeightMin)) {
         finalists.push_back(result.candidate);
       }
     }
     return finalists;
-  }
-
-  /// Appends the searched candidates with the most weight in an ensemble of all pilots.
-  void add_searched_finalists(std::vector<std::uint32_t>& finalists) const {
-    const std::uint32_t first = 2 * portfolio_.listed();
-    std::vector<std::uint32_t> pilots = survivors(0, first + portfolio_.search);
-    std::erase_if(pilots, [&](std::uint32_t n) { return n >= portfolio_.listed() && n < first; });
-    std::vector<CandidateResult> ranked = history_.compare(pilots, folds_).candidates;
-    std::erase_if(
-        ranked, [&](const auto& member) { return member.candidate < first || member.weight == 0; });
-    std::stable_sort(ranked.begin(), ranked.end(), [](const auto& a, const auto& b) {
-      return a.weight > b.weight;
-    });
-    ranked.resize(std::min<std::size_t>(ranked.size(), searched_finalists_max(portfolio_)));
-    for (const CandidateResult& result : ranked) {
-      finalists.push_back(result.candidate);
-      if (!fits_in_model(finalists)) {
-        finalists.pop_back();
-      }
-    }
   }
 
   const Portfolio& portfolio_;
@@ -299,10 +272,10 @@ std::uint32_t Portfolio::members() const {
 }
 
 LearnerPtr Portfolio::candidate(std::uint32_t index) const {
-  if (is_searched(*this, index)) {
-    return candidates[index % listed()]->variation(index - 2 * listed(), candidates);
+  if (is_further(index)) {
+    return candidates[index - listed()];
   }
-  const std::uint32_t position = index < 2 * listed() ? index : index - search;
+  const std::uint32_t position = index < 2 * listed() ? index : index - further;
   std::uint32_t steps = position / listed();
   LearnerPtr learner = steps <= kGrowthStepsMax ? candidates[position % listed()] : nullptr;
   for (; steps > 0 && learner != nullptr; --steps) {
@@ -311,8 +284,8 @@ LearnerPtr Portfolio::candidate(std::uint32_t index) const {
   return learner;
 }
 
-std::uint32_t trial_count(const Portfolio& portfolio) {
-  return portfolio.search * pilot_fold_count(portfolio);
+bool may_change_model(const Portfolio& portfolio, const FitSpec& spec) {
+  return !portfolio.is_further(spec.candidate) || spec.fold + 1 == portfolio.members();
 }
 
 std::uint32_t fit_count_max(const Portfolio& portfolio) {
@@ -323,15 +296,15 @@ std::uint32_t fit_count_max(const Portfolio& portfolio) {
   } else if (portfolio.may_grow) {
     later = 1 + std::max(later, remaining_fit_count(portfolio, 1));
   }
-  return (portfolio.search + portfolio.listed()) * folds + later +
-         searched_finalists_max(portfolio) * portfolio.members();
+  return portfolio.listed() * folds + later +
+         portfolio.further * (folds + remaining_fit_count(portfolio, folds));
 }
 
 Stage next_stage(const Portfolio& portfolio, std::span<const FitRecord> done) {
   Stage pilots = {pilot_fits(portfolio), fit_count_max(portfolio)};
   if (done.empty()) {
-    pilots.likely_fits =
-        completing_fits(portfolio, 0, portfolio.listed(), pilot_fold_count(portfolio));
+    pilots.likely_fits = with_further_fits(
+        portfolio, completing_fits(portfolio, 0, portfolio.listed(), pilot_fold_count(portfolio)));
     return pilots;
   }
   const auto count = static_cast<std::uint32_t>(done.size());
@@ -371,15 +344,14 @@ double job_work_max(const Portfolio& portfolio, std::uint64_t rows) {
   for (std::uint32_t step = 1; step <= growth_step_count(portfolio); ++step) {
     of_grown += sum_of_largest(grown_index(portfolio, 0, step), listed, 1);
   }
-  const double of_search =
-      folds * sum_of_largest(2 * listed, portfolio.search, portfolio.search) +
-      portfolio.members() *
-          sum_of_largest(2 * listed, portfolio.search, searched_finalists_max(portfolio));
+  const std::uint32_t all_fits = folds + remaining_fit_count(portfolio, folds);
+  const double of_further =
+      all_fits * sum_of_largest(2 * listed, portfolio.further, portfolio.further);
   if (growth_of(portfolio) == Growth::kGradual) {
-    return of_search + (of_listed + of_grown) * (folds + remaining_fit_count(portfolio, folds));
+    return of_further + (of_listed + of_grown) * all_fits;
   }
   of_grown = std::min(kGrownWorkMax, of_grown);
-  return of_search + folds * of_listed + of_grown +
+  return of_further + folds * of_listed + of_grown +
          std::max(of_listed * remaining_fit_count(portfolio, folds),
                   of_grown * remaining_fit_count(portfolio, 1));
 }

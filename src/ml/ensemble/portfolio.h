@@ -1,8 +1,10 @@
 // Decides which fits an ensemble job runs, and combines their results. All functions are pure.
 //
 // Pilot fits compare the candidates on a few folds. If the best one was still improving, a larger
-// version is tried. The useful candidates are then trained on every fold, and weighted by greedy
-// ensemble selection on their out-of-fold predictions (Caruana et al. 2004).
+// version is tried. The useful candidates are then trained on every fold. Any further candidates
+// follow one by one, so a job with more of them first passes through the model of a job with fewer.
+// All are weighted by greedy ensemble selection on their out-of-fold predictions (Caruana et al.
+// 2004).
 #pragma once
 
 #include <cstdint>
@@ -24,8 +26,9 @@ struct SelectionGoal {
 
 /// The candidates of an ensemble job, and how they are compared.
 struct Portfolio {
-  std::vector<LearnerPtr> candidates{};  ///< At least one. They share their problem and folds.
-  std::uint32_t search = 0;              ///< The number of random variations to try.
+  /// At least one listed candidate, and then the further ones. They share their problem and folds.
+  std::vector<LearnerPtr> candidates{};
+  std::uint32_t further = 0;  ///< The number of candidates that skip the pilots, and never grow.
   std::uint32_t pilot_folds = 1;
   bool may_grow = false;
   /// Candidates are scored and weighted by one backtest each. The members are trained, stopped and
@@ -40,27 +43,31 @@ struct Portfolio {
   SelectionGoal goal{};
 
   [[nodiscard]] std::uint32_t listed() const {
-    return static_cast<std::uint32_t>(candidates.size());
+    return static_cast<std::uint32_t>(candidates.size()) - further;
   }
   [[nodiscard]] std::uint32_t folds() const { return candidates.front()->folds(); }
   /// Returns the number of members of each candidate in the final model.
   [[nodiscard]] std::uint32_t members() const;
   [[nodiscard]] const Problem& problem() const { return candidates.front()->problem(); }
 
-  /// With n listed candidates, [0, n) are those, [n, 2n) their larger versions, and the next
-  /// `search` are variations of each in turn. Each further step of growth follows, with n
-  /// candidates. Returns null if the learner offers no such candidate.
+  /// With n listed candidates, [0, n) are those, [n, 2n) their larger versions, and the further
+  /// ones are next. Each later step of growth follows, with n candidates.
+  /// Returns null if the learner offers no such candidate.
   [[nodiscard]] LearnerPtr candidate(std::uint32_t index) const;
+  [[nodiscard]] bool is_further(std::uint32_t index) const {
+    return index >= 2 * listed() && index < 2 * listed() + further;
+  }
 };
 
 inline constexpr std::size_t kListedCandidatesMax = 16;
+inline constexpr std::uint32_t kFurtherCandidatesMax = 256;
 inline constexpr std::uint32_t kGrowthStepsMax = 8;
 
 /// Returns an upper bound on a job's fits. It is exact for one candidate that may not grow.
 [[nodiscard]] std::uint32_t fit_count_max(const Portfolio& portfolio);
 
-/// Returns the number of search trials. They are a job's first fits, and keep no member.
-[[nodiscard]] std::uint32_t trial_count(const Portfolio& portfolio);
+/// Returns whether the model may change with a fit. A further candidate joins only with its last.
+[[nodiscard]] bool may_change_model(const Portfolio& portfolio, const FitSpec& spec);
 
 /// Fits that are independent of each other.
 struct Stage {

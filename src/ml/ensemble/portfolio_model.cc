@@ -16,7 +16,7 @@ std::vector<std::uint32_t> most_trained_candidates(const CompletedFits& history)
   std::vector<std::uint32_t> leaders;
   std::pair<std::size_t, std::size_t> most = {0, 1};
   for (const auto& [candidate, fits] : history.candidates()) {
-    const std::pair trained(fits.refits.size(), fits.refits.empty() ? fits.members.size() : 0);
+    const std::pair trained(fits.refits.size(), fits.refits.empty() ? fits.folds.size() : 0);
     if (trained > most) {
       most = trained;
       leaders.clear();
@@ -36,7 +36,7 @@ Selection select_ensemble(const Portfolio& portfolio, std::span<const FitRecord>
   if (const std::vector<std::uint32_t> leaders = most_trained_candidates(history);
       !leaders.empty()) {
     const std::size_t folds =
-        portfolio.is_temporal ? 1 : history.candidates().at(leaders.front()).members.size();
+        portfolio.is_temporal ? 1 : history.candidates().at(leaders.front()).folds.size();
     selection = history.compare(leaders, static_cast<std::uint32_t>(folds));
   }
   const std::vector<CandidateResult> weighted = std::exchange(selection.candidates, {});
@@ -74,7 +74,7 @@ std::vector<WeightedMember> assemble_ensemble(const Portfolio& portfolio,
         has_classes(portfolio.problem().objective) && !of_refits.rows.empty()
             ? calibrate(of_refits)
             : result.inverse_temperature;
-    for (const FitRecord* fit : fits.refits.empty() ? fits.members : fits.refits) {
+    for (const FitRecord* fit : fits.refits.empty() ? fits.folds : fits.refits) {
       // All weighted candidates have equally many members.
       members.push_back({learner->member(fit->parameters, inverse_temperature), result.weight});
     }

@@ -6,15 +6,14 @@ namespace gradmill::ml {
 
 /// Allocates the backpropagation buffers on first use, so that inference does not pay for them.
 template <class T>
-void BackwardPass<T>::reserve() {
+void BackwardPass<T>::reserve(std::size_t learned_inputs) {
   if (!transposed_weights_.empty()) {
     return;
   }
   for (std::size_t n = 0; n < layout_.layer_count(); ++n) {
     // Include the spare rows that transpose_panels() writes past the end.
-    const std::size_t inputs = rounded_up(layout_.layer(n).in, kLanes<T>);
-    transposed_weights_.emplace_back(
-        n > 0 ? inputs * layout_.layer(n).out + kLanes<T> * kPanelUnits<T> : 0);
+    const std::size_t inputs = padded_units<T>(n > 0 ? layout_.layer(n).in : learned_inputs);
+    transposed_weights_.emplace_back(inputs * layout_.layer(n).out + kLanes<T> * kPanelUnits<T>);
   }
   chunks_ =
       AlignedArray<T>(layout_.max_chunk_size() * static_cast<std::size_t>(forward_.max_threads()));
@@ -26,19 +25,23 @@ void BackwardPass<T>::run(const T* parameters,
                           const Dropout& dropout,
                           CompactInputs<T>* compact,
                           const Destination& to) {
-  reserve();
+  const std::size_t learned_inputs = compact == nullptr ? 0 : compact->learned_inputs();
+  reserve(learned_inputs);
   for (std::size_t n = layout_.layer_count(); n-- > 0;) {
-    if (n > 0) {
-      // Copy the weights now: the optimiser updates them before the deltas are propagated.
-      const PanelLayer& layer = layout_.layer(n);
-      table_.transpose_panels(
-          transposed_weights_[n].data(), parameters + layer.weight, layer.out, layer.in);
-    } else if (compact != nullptr) {
+    const PanelLayer& layer = layout_.layer(n);
+    const std::size_t vectors = padded_units<T>(n > 0 ? layer.in : learned_inputs) / kLanes<T>;
+    // Copy the weights now: the optimiser updates them before the deltas are propagated.
+    table_.transpose_panels(
+        transposed_weights_[n].data(), parameters + layer.weight, layer.out, layer.in, vectors);
+    if (n == 0 && compact != nullptr) {
       compact->backpropagate(forward_.outputs(0));
     }
     gradient(n, rows, to);
     if (n > 0) {
       propagate_deltas(n, rows, dropout);
+    } else if (learned_inputs > 0) {
+      compact->backpropagate_inputs(
+          parameters + layout_.size(), forward_.inputs(0), input_deltas(vectors, rows));
     }
   }
 }
@@ -92,6 +95,8 @@ void BackwardPass<T>::weight_gradient(
 template <class T>
 void BackwardPass<T>::propagate_deltas(std::size_t n, std::size_t rows, const Dropout& dropout) {
   forward_.undo_dropout(dropout, n - 1);
+  // A dropped unit is -0, where ReLU's derivative is 0 anyway, so only the scale is left to apply.
+  const bool needs_mask = forward_.needs_pre_dropout_outputs(dropout);
   const UnitPanels<T> before = forward_.outputs(n - 1);
   forward_.find_nonzeros(nonzero_deltas_,
                          read_only(forward_.outputs(n)),
@@ -105,11 +110,33 @@ void BackwardPass<T>::propagate_deltas(std::size_t n, std::size_t rows, const Dr
                          {layout_.layer(n - 1).vectors,
                           layout_.layer(n).out,
                           count,
-                          nonzero_deltas_.row_masks(first)});
-    if (!dropout.is_disabled()) {
+                          nonzero_deltas_.row_masks(first)},
+                         needs_mask ? T(1) : static_cast<T>(dropout.scale()));
+    if (needs_mask) {
       forward_.apply_dropout(dropout, n - 1, first, count);
     }
   });
+}
+
+/// Returns the negative gradient of the first `vectors` SIMD vectors of the features, row-major.
+template <class T>
+UnitPanels<T> BackwardPass<T>::input_deltas(std::size_t vectors, std::size_t rows) {
+  if (input_deltas_.size() < rows * vectors * kLanes<T>) {
+    input_deltas_ = AlignedArray<T>(rows * vectors * kLanes<T>);
+  }
+  const UnitPanels<T> result = {input_deltas_.data(), vectors * kLanes<T>, kPanelUnits<T>};
+  const UnitPanels<const T> deltas = read_only(forward_.outputs(0));
+  const std::size_t units = layout_.layer(0).out;
+  forward_.find_nonzeros(nonzero_deltas_, deltas, {vectors, units, rows});
+  for_each_slice(rows, forward_.threads_for(rows), [&](std::size_t first, std::size_t count) {
+    table_.unit_forward(KernelActivation::kIdentity,
+                        from_row(result, first),
+                        from_row(deltas, first),
+                        transposed_weights_[0].data(),
+                        nullptr,
+                        {vectors, units, count, nonzero_deltas_.row_masks(first)});
+  });
+  return result;
 }
 
 template class BackwardPass<float>;

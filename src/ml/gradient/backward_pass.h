@@ -35,16 +35,18 @@ class BackwardPass {
   using Chunk = typename PanelLayout<T>::Chunk;
   using Work = typename PanelLayout<T>::Work;
 
-  void reserve();
+  void reserve(std::size_t learned_inputs);
   void gradient(std::size_t n, std::size_t rows, const Destination& to);
   void weight_gradient(
       std::size_t n, const Work& work, T* target, std::size_t rows, bool accumulate);
   void propagate_deltas(std::size_t n, std::size_t rows, const Dropout& dropout);
+  [[nodiscard]] UnitPanels<T> input_deltas(std::size_t vectors, std::size_t rows);
 
   const PanelLayout<T>& layout_;
   const KernelTable<T>& table_;
   ForwardPass<T>& forward_;
-  std::vector<AlignedArray<T>> transposed_weights_;  // per layer; empty for layer 0
+  std::vector<AlignedArray<T>> transposed_weights_;  // per layer
+  AlignedArray<T> input_deltas_;                     // of the inputs that are learned
   Nonzeros nonzero_deltas_;
   AlignedArray<T> chunks_;  // one gradient chunk per thread
 };

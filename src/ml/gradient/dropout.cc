@@ -21,18 +21,34 @@ std::uint32_t draw_at(std::uint32_t key, std::uint32_t n) {
   return z ^ (z >> 16U);
 }
 
-/// Zeroes the units whose random number is below `bound` and multiplies the others by `scale`.
+/// Sets the units whose random number is below `bound` to -0, and multiplies the others by `scale`.
 template <class T>
-GRADMILL_CPU_DISPATCH("avx2", "avx512f")
-void mask_units(
+[[gnu::always_inline]] inline void mask_units(
     std::span<T> units, std::uint32_t first, std::uint32_t key, std::uint32_t bound, T scale) {
+  using Bits = std::conditional_t<sizeof(T) == 4, std::uint32_t, std::uint64_t>;
   std::uint32_t unit = first;
   for (T& value : units) {
     // A branch here would prevent auto-vectorisation.
-    using Bits = std::conditional_t<sizeof(T) == 4, std::uint32_t, std::uint64_t>;
-    value *= std::bit_cast<T>(std::bit_cast<Bits>(scale) &
-                              -static_cast<Bits>(draw_at(key, unit++) >= bound));
+    const Bits kept = -static_cast<Bits>(draw_at(key, unit++) >= bound);
+    value = std::bit_cast<T>((std::bit_cast<Bits>(value * scale) & kept) |
+                             (std::bit_cast<Bits>(T(-0.0)) & ~kept));
   }
+}
+
+/// Applies mask_units() to one row of a matrix in panel layout.
+template <class T>
+GRADMILL_CPU_DISPATCH("avx2", "avx512f")
+void mask_row(T* row,
+              std::size_t panel,
+              std::uint32_t units,
+              std::uint32_t key,
+              std::uint32_t bound,
+              T scale) {
+  std::uint32_t unit = 0;
+  for (; unit + kPanelUnits<T> <= units; unit += kPanelUnits<T>, row += panel) {
+    mask_units<T>({row, kPanelUnits<T>}, unit, key, bound, scale);
+  }
+  mask_units<T>({row, units - unit}, unit, key, bound, scale);
 }
 
 }  // namespace
@@ -56,11 +72,35 @@ void Dropout::apply(std::span<T> units,
                     std::size_t first,
                     std::size_t layer,
                     std::size_t row) const {
-  const std::uint64_t row_key = SplitMix64(key_ ^ (rows_before_ + row)).next();
-  const auto key = static_cast<std::uint32_t>(SplitMix64(row_key ^ layer).next());
-  mask_units(units, static_cast<std::uint32_t>(first), key, bound_, static_cast<T>(scale_));
+  mask_units(
+      units, static_cast<std::uint32_t>(first), key_of(layer, row), bound_, static_cast<T>(scale_));
 }
 
+template <class T>
+void Dropout::apply(const UnitPanels<T>& values,
+                    std::size_t units,
+                    std::size_t rows,
+                    std::size_t layer) const {
+  for (std::size_t row = 0; row < rows; ++row) {
+    mask_row(values.at + row * values.row,
+             values.panel,
+             static_cast<std::uint32_t>(units),
+             key_of(layer, row),
+             bound_,
+             static_cast<T>(scale_));
+  }
+}
+
+std::uint32_t Dropout::key_of(std::size_t layer, std::size_t row) const {
+  const std::uint64_t row_key = SplitMix64(key_ ^ (rows_before_ + row)).next();
+  return static_cast<std::uint32_t>(SplitMix64(row_key ^ layer).next());
+}
+
+template void Dropout::apply(const UnitPanels<float>&, std::size_t, std::size_t, std::size_t) const;
+template void Dropout::apply(const UnitPanels<double>&,
+                             std::size_t,
+                             std::size_t,
+                             std::size_t) const;
 template void Dropout::apply(std::span<float>, std::size_t, std::size_t, std::size_t) const;
 template void Dropout::apply(std::span<double>, std::size_t, std::size_t, std::size_t) const;
 

@@ -152,14 +152,7 @@ void ForwardPass<T>::apply_dropout(const Dropout& dropout,
                                    std::size_t n,
                                    std::size_t first,
                                    std::size_t rows) {
-  const UnitPanels<T> values = outputs(n);
-  const std::size_t out = layout_.layer(n).out;
-  for (std::size_t unit = 0; unit < out; unit += kPanelUnits<T>) {
-    const std::size_t units = std::min(kPanelUnits<T>, out - unit);
-    for (std::size_t row = first; row < first + rows; ++row) {
-      dropout.apply(std::span(panel_of(values, unit) + row * values.row, units), unit, n, row);
-    }
-  }
+  dropout.after(first).apply(from_row(outputs(n), first), layout_.layer(n).out, rows, n);
 }
 
 template class ForwardPass<float>;

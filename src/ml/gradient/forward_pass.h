@@ -74,6 +74,11 @@ class ForwardPass {
   void find_nonzeros(Nonzeros& nonzeros, const UnitPanels<const T>& matrix, const LayerSize& size);
   /// Applies `dropout` to rows [first, first + rows) of the outputs of layer n, or of its deltas.
   void apply_dropout(const Dropout& dropout, std::size_t n, std::size_t first, std::size_t rows);
+  /// Returns whether backpropagation needs a copy of the activations from before dropout. ReLU does
+  /// not: its derivative depends only on the sign of the output, which is -0 if it is dropped.
+  [[nodiscard]] bool needs_pre_dropout_outputs(const Dropout& dropout) const {
+    return !dropout.is_disabled() && function_ != KernelActivation::kRelu;
+  }
   /// Restores layer n's activations from before `dropout`, if their derivative depends on that.
   void undo_dropout(const Dropout& dropout, std::size_t n) {
     if (needs_pre_dropout_outputs(dropout)) {
@@ -89,11 +94,6 @@ class ForwardPass {
   [[nodiscard]] UnitPanels<T> panels(AlignedArray<T>& buffer, std::size_t units) const {
     const std::size_t row = std::min(kPanelUnits<T>, padded_units<T>(units));
     return {buffer.data(), row, row * rows_reserved_};
-  }
-  /// Returns whether backpropagation needs a copy of the activations from before dropout. ReLU does
-  /// not: its derivative depends only on the sign of the output, which dropout preserves.
-  [[nodiscard]] bool needs_pre_dropout_outputs(const Dropout& dropout) const {
-    return !dropout.is_disabled() && function_ != KernelActivation::kRelu;
   }
   void reserve_pre_dropout_outputs();
   void save_pre_dropout_outputs(std::size_t n, std::size_t first, std::size_t rows);

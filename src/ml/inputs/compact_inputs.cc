@@ -12,8 +12,10 @@ template <class T>
 CompactInputs<T>::CompactInputs(const MemberSpec& spec, const Kernels& set)
     : table_(set.table<T>()),
       expander_(spec.inputs, set),
+      periodic_(spec.inputs, set),
       row_width_(spec.inputs.row_width()),
       layer_parameters_(parameter_count(spec.topology)),
+      periodic_size_(spec.inputs.periodic_size()),
       embedding_rows_(spec.inputs.embedding_rows()),
       statistics_size_(spec.inputs.statistics_size()),
       units_(spec.topology.units[1]),
@@ -32,8 +34,13 @@ CompactInputs<T>::CompactInputs(const MemberSpec& spec, const Kernels& set)
 
 template <class T>
 void CompactInputs<T>::import_parameters(std::span<const T> flat, T* block) const {
-  GRADMILL_CHECK(flat.size() == layer_parameters_ + embedding_rows_ * units_ + statistics_size_);
-  const T* from = flat.data() + layer_parameters_;
+  block = std::copy_n(flat.data() + layer_parameters_, periodic_size_, block);
+  flat = flat.subspan(layer_parameters_ + periodic_size_);
+  if (flat.empty()) {
+    return;
+  }
+  GRADMILL_CHECK(flat.size() == embedding_rows_ * units_ + statistics_size_);
+  const T* from = flat.data();
   for (std::size_t row = 0; row < embedding_rows_; ++row, from += units_) {
     block = std::fill_n(std::copy_n(from, units_, block), stride_ - units_, T(0));
   }
@@ -42,7 +49,11 @@ void CompactInputs<T>::import_parameters(std::span<const T> flat, T* block) cons
 
 template <class T>
 void CompactInputs<T>::export_parameters(const T* block, std::span<T> flat) const {
-  T* to = flat.data() + layer_parameters_;
+  T* to = std::copy_n(block, periodic_size_, flat.data() + layer_parameters_);
+  if (flat.size() == layer_parameters_ + periodic_size_) {
+    return;
+  }
+  block += periodic_size_;
   for (std::size_t row = 0; row < embedding_rows_; ++row, block += stride_) {
     to = std::copy_n(block, units_, to);
   }
@@ -55,7 +66,8 @@ void CompactInputs<T>::gather(const CompactRows& from,
                               const T* block,
                               const UnitPanels<T>& inputs) {
   const FlushSubnormals flush;
-  expander_.expand(from, block + embedding_rows_ * stride_, rows, inputs);
+  expander_.expand(from, block + periodic_size_ + embedding_rows_ * stride_, rows, inputs);
+  periodic_.forward(block, inputs, rows.size());
   tokens_.resize(std::max(tokens_.size(), rows.size() * slots_per_row_));
   starts_.assign(1, 0);
   for (const std::uint32_t row : rows) {
@@ -94,7 +106,8 @@ void CompactInputs<T>::add_embeddings(KernelActivation function,
                                       const UnitPanels<T>& sums,
                                       std::size_t first,
                                       std::size_t count) const {
-  table_.add_embeddings(function, sums, block, {tokens_.data(), &starts_[first], count, stride_});
+  table_.add_embeddings(
+      function, sums, block + periodic_size_, {tokens_.data(), &starts_[first], count, stride_});
 }
 
 template <class T>
@@ -106,6 +119,14 @@ void CompactInputs<T>::backpropagate(const UnitPanels<T>& deltas) {
     std::fill_n(deltas.at + row * deltas.row + padding, stride_ - units_, T(0));
   }
   training_.optimizer->accumulate({tokens_.data(), starts_.data(), rows, stride_}, deltas);
+}
+
+template <class T>
+void CompactInputs<T>::backpropagate_inputs(const T* block,
+                                            const UnitPanels<const T>& inputs,
+                                            const UnitPanels<T>& deltas) const {
+  const FlushSubnormals flush;
+  periodic_.backward(block, inputs, deltas, starts_.size() - 1, training_.periodic_gradient);
 }
 
 template class CompactInputs<float>;

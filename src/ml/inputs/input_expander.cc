@@ -41,7 +41,7 @@ InputExpander<T>::InputExpander(const InputLayout& layout, const Kernels& set)
     }
     all_bins += bins;
   }
-  writes_differences_ = 2 * all_bins > inputs_;
+  writes_differences_ = 2 * all_bins > inputs_ && layout.periodic_fields() == 0;
 }
 
 template <class T>
@@ -77,7 +77,7 @@ void InputExpander<T>::expand_field(const Field& placed,
     return from.values + rows[k] * row_width_ + placed.at.value;
   };
   T* const to = strip_.data() + placed.at.input;
-  if (field.encoding == InputEncoding::kNumber) {
+  if (field.encoding == InputEncoding::kNumber || field.encoding == InputEncoding::kPeriodic) {
     alignas(kLaneBytes) std::array<T, kLanes<T>> numbers{};
     for (std::size_t k = 0; k < rows.size(); ++k) {
       numbers[k] = *values(k);

@@ -11,6 +11,7 @@ namespace {
 struct ColumnRelevance {
   double value;
   std::size_t inputs;
+  std::size_t periodic_outputs = 0;
 };
 
 std::vector<ColumnRelevance> column_relevance(const InputLayout& layout,
@@ -33,6 +34,9 @@ std::vector<ColumnRelevance> column_relevance(const InputLayout& layout,
     for (std::size_t at = offsets[n].value; at < offsets[n + 1].value && inputs > 0; ++at) {
       add(is_id ? labels.by_id(field, at) : labels.by_quantile(at, quantiles),
           inputs / field.width);
+    }
+    if (field.encoding == InputEncoding::kPeriodic) {
+      columns.back().periodic_outputs = layout.periodic_width;
     }
   }
   for (std::size_t n = 0; n < layout.cross_inputs; ++n) {
@@ -59,14 +63,17 @@ std::vector<float> input_relevance(const InputLayout& layout,
     return {};
   }
   double squares = 0;
-  for (auto& [value, inputs] : columns) {
+  for (ColumnRelevance& column : columns) {
+    double& value = column.value;
     value = std::max(kFactorMin, value > 0 ? exact_exp(power * exact_log(value / largest)) : 0);
     squares += value * value;
   }
   const double norm = std::max(0.5, std::sqrt(squares / static_cast<double>(columns.size())));
   std::vector<float> factors;
-  for (const auto& [value, inputs] : columns) {
-    factors.insert(factors.end(), inputs, static_cast<float>(value / norm));
+  for (const auto count : {&ColumnRelevance::periodic_outputs, &ColumnRelevance::inputs}) {
+    for (const ColumnRelevance& column : columns) {
+      factors.insert(factors.end(), column.*count, static_cast<float>(column.value / norm));
+    }
   }
   return factors;
 }

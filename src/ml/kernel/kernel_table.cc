@@ -4,6 +4,7 @@
 #include "ml/kernel/input_steps.h"
 #include "ml/kernel/optimizer_steps.h"
 #include "ml/kernel/output_layer.h"
+#include "ml/kernel/periodic_steps.h"
 #include "ml/kernel/sample_softmax.h"
 #include "ml/kernel/sample_tiles.h"
 #include "ml/kernel/sparse_tiles.h"
@@ -34,12 +35,13 @@ void unit_backward_by(KernelActivation function,
                       T* scratch,
                       const UnitPanels<const T>& source,
                       const T* weights,
-                      const LayerSize& size) {
+                      const LayerSize& size,
+                      T scale) {
   if (function == KernelActivation::kIdentity) {
-    return unit_backward<Linear>(outputs, scratch, source, weights, size);
+    return unit_backward<Linear>(outputs, scratch, source, weights, size, scale);
   }
   with_activation(function, [&]<class Unit>(Unit) {
-    unit_backward<Unit>(outputs, scratch, source, weights, size);
+    unit_backward<Unit>(outputs, scratch, source, weights, size, scale);
   });
 }
 
@@ -90,6 +92,8 @@ constexpr KernelTable<T> table_of() {
       .embedding_gradient = embedding_gradient<T>,
       .adagrad_row_step = adagrad_row_step<T>,
       .scaled_adam_step = scaled_adam_step<T>,
+      .periodic_forward = periodic_forward<T>,
+      .periodic_gradient = periodic_gradient<T>,
   };
 }
 

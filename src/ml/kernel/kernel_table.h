@@ -86,6 +86,18 @@ struct NumberEncoding {
   std::size_t bins;  ///< Including the padding to whole vectors.
 };
 
+/// The number of cosines in the periodic embedding of a number.
+inline constexpr std::size_t kFrequencies = 16;
+
+/// The periodic embeddings of a network; see PeriodicEmbedding.
+template <class T>
+struct PeriodicLayer {
+  const T* parameters;
+  const std::uint32_t* sources;  ///< The position of each number among the dense inputs.
+  std::size_t numbers;
+  std::size_t width;  ///< The outputs per number.
+};
+
 /// One term of the sparse part of a network's input.
 struct Token {
   std::uint32_t row;  ///< In the embedding matrix.
@@ -177,7 +189,8 @@ struct KernelTable {
                         T* scratch,
                         const UnitPanels<const T>& source,
                         const T* weights,
-                        const LayerSize& size);
+                        const LayerSize& size,
+                        T scale);
   void (*unit_gradient)(T* gradient,
                         std::size_t units,
                         const T* delta,
@@ -201,7 +214,8 @@ struct KernelTable {
                     std::size_t columns);
   void (*transpose_from_bytes)(
       T* to, std::size_t ldt, const std::uint8_t* from, std::size_t rows, std::size_t columns);
-  void (*transpose_panels)(T* to, const T* from, std::size_t out, std::size_t in);
+  void (*transpose_panels)(
+      T* to, const T* from, std::size_t out, std::size_t in, std::size_t in_vectors);
   double (*unit_softmax)(const UnitPanels<T>& logits,
                          T* scratch,
                          const std::int32_t* labels,
@@ -277,6 +291,15 @@ struct KernelTable {
   void (*adagrad_row_step)(T* p, T* negative_gradient, T* accumulator, std::size_t units, T rate);
   void (*scaled_adam_step)(
       T* p, T* first, T* second, const T* negative_gradient, ScaledRows<T> rows, AdamStep<T> step);
+
+  // See periodic_steps.h.
+  void (*periodic_forward)(const UnitPanels<T>& inputs, std::size_t rows, PeriodicLayer<T> layer);
+  void (*periodic_gradient)(T* gradient,
+                            const UnitPanels<const T>& inputs,
+                            const T* deltas,
+                            std::size_t ld,
+                            std::size_t rows,
+                            PeriodicLayer<T> layer);
 };
 
 /// The number of samples that the softmax kernel processes at a time. The scratch buffer for

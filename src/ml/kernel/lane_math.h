@@ -23,6 +23,7 @@ struct LaneMathConstants<float> {
   static constexpr float kExp2[] = {
       0.693147181F, 0.24022349F, 0.0555038101F, 0.00966636852F, 0.00133813025F};
   static constexpr int kLogTerms = 5;
+  static constexpr int kSineTerms = 6;
   static constexpr std::int32_t kMantissaMask = 0x007FFFFF;
   static constexpr std::int32_t kSqrtHalfBits = 0x3F3504F3;
   static constexpr std::int32_t kRootMagic =
@@ -48,6 +49,7 @@ struct LaneMathConstants<double> {
                                      7.0725859492692234e-09,
                                      4.4549605981865186e-10};
   static constexpr int kLogTerms = 12;
+  static constexpr int kSineTerms = 11;
   static constexpr std::int64_t kMantissaMask = 0x000FFFFFFFFFFFFF;
   static constexpr std::int64_t kSqrtHalfBits = 0x3FE6A09E667F3BCD;
   static constexpr std::int64_t kRootMagic = 0x5FE6EB50C7B537A9;
@@ -142,6 +144,30 @@ template <class T>
     root = root * fma(minus_half * root, root, Lanes<T>::splat(T(1.5)));
   }
   return root;
+}
+
+inline constexpr double kTwoPi = 6.28318530717958647692;
+
+/// Returns the coefficient of u^(2k + 1) in the Taylor series of sin(2 pi u).
+consteval double sine_coefficient(int k) {
+  return k == 0 ? kTwoPi : -sine_coefficient(k - 1) * kTwoPi * kTwoPi / (2 * k * (2 * k + 1));
+}
+
+/// Returns cos(2 pi x) with an absolute error of a few ULP of 1, for |x| < 2^22, and propagates
+/// NaN. With r the distance from x to the nearest integer, it sums the series of sin(2 pi (1/4 -
+/// r)).
+template <class T>
+[[gnu::always_inline]] inline Lanes<T> cosine_of_turns(Lanes<T> x) {
+  using C = LaneMathConstants<T>;
+  using V = Lanes<T>;
+  const V nearest = (x + V::splat(C::kRounding)) - V::splat(C::kRounding);
+  const V u = V::splat(T(0.25)) - abs(x - nearest);
+  const V square = u * u;
+  return [&]<int... K>(std::integer_sequence<int, K...>) __attribute__((always_inline)) {
+    V sum = V::splat(T(sine_coefficient(C::kSineTerms - 1)));
+    ((sum = fma(sum, square, V::splat(T(sine_coefficient(C::kSineTerms - 2 - K))))), ...);
+    return sum * u;
+  }(std::make_integer_sequence<int, C::kSineTerms - 1>{});
 }
 
 /// Returns tanh(x), accurate to a few ULP of max(|tanh x|, 1e-3), and propagates NaN.

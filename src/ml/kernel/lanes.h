@@ -168,6 +168,13 @@ struct Lanes {
   friend Lanes max(Lanes a, Lanes b) {
     return each([](Register x, Register y) { return x > y ? x : y; }, a, b);
   }
+  friend Lanes abs(Lanes a) {
+    const auto sign = reinterpret_cast<Integer>(splat(T(-0.0)).part[0]);
+    for (Register& p : a.part) {
+      p = reinterpret_cast<Register>(reinterpret_cast<Integer>(p) & ~sign);
+    }
+    return a;
+  }
   /// Returns `value` in lanes where x >= 0, and 0 elsewhere.
   friend Lanes where_not_negative(Lanes x, Lanes value) {
     return each([](Register c, Register v) { return c >= Register{} ? v : Register{}; }, x, value);

@@ -246,14 +246,15 @@ void unit_forward(const UnitPanels<T>& target,
 }
 
 /// Backpropagates the deltas `source`, [rows][in], through a layer. Overwrites the activations
-/// `outputs` with (source * weights) times the derivative of the activation. `scratch` must be as
-/// large as one panel (contiguously stored column group) of `outputs`.
+/// `outputs` with (source * weights) times the derivative of the activation, times `scale`.
+/// `scratch` must be as large as one panel (contiguously stored column group) of `outputs`.
 template <class Unit, class T>
 void unit_backward(const UnitPanels<T>& outputs,
                    T* scratch,
                    const UnitPanels<const T>& source,
                    const T* weights,
-                   const LayerSize& size) {
+                   const LayerSize& size,
+                   T scale = 1) {
   using V = Lanes<T>;
   const T* const no_bias = nullptr;
   T* output = outputs.at;
@@ -261,7 +262,8 @@ void unit_backward(const UnitPanels<T>& outputs,
     for (std::size_t row = 0; row < size.rows; ++row) {
       for (std::size_t v = 0; v < width; ++v) {
         T* const at = output + row * outputs.row + v * V::kCount;
-        Unit::backward(V::load(at), V::load(sums + row * outputs.row + v * V::kCount)).store(at);
+        const V sum = V::load(sums + row * outputs.row + v * V::kCount);
+        (Unit::backward(V::load(at), sum) * V::splat(scale)).store(at);
       }
     }
     output += outputs.panel;
@@ -341,12 +343,13 @@ void unit_bias_gradient(T* gradient,
 }
 
 /// Transposes a layer's weights for backpropagation, from [output panel][in][width] to
-/// [input panel][out][width], where a panel is a group of `width` adjacent units. `to` needs up to
-/// one SIMD width of spare rows after its last panel.
+/// [input panel][out][width], where a panel is a group of `width` adjacent units. Only the first
+/// `in_vectors` SIMD vectors of inputs are written. `to` needs up to one SIMD width of spare rows
+/// after its last panel.
 template <class T>
-void transpose_panels(T* to, const T* from, std::size_t out, std::size_t in) {
+void transpose_panels(
+    T* to, const T* from, std::size_t out, std::size_t in, std::size_t in_vectors) {
   constexpr std::size_t kCount = Lanes<T>::kCount;
-  const std::size_t in_vectors = (in + kCount - 1) / kCount;
   const std::size_t out_vectors = (out + kCount - 1) / kCount;
   // Rows of padded outputs spill into the next panel over the inputs, which then overwrites them.
   for_each_panel<T>(in_vectors, [&](std::size_t input, std::size_t in_width) {

@@ -24,7 +24,7 @@ BatchTrainer<T>::BatchTrainer(const TrainingConfig& rule, int threads)
                   ? nullptr
                   : std::make_unique<CompactInputs<T>>(member_spec(rule), kernels())),
       kernel_(make_gradient_kernel<T>(rule, threads, inputs_.get())),
-      optimizer_(rule.optimizer, kernel_->size()),
+      optimizer_(rule.optimizer, kernel_->size() + rule.inputs.periodic_size()),
       block_(kernel_->size() + (inputs_ ? inputs_->size() : 0)) {
   if (inputs_ && rule.optimizer == Optimizer::kGd) {
     throw invalid_input("an input layout needs a mini-batch optimizer");
@@ -163,7 +163,7 @@ void BatchTrainer<T>::run_steps(const TrainingConfig& rule,
     const double loss =
         kernel_->batch(samples, batch, block_.data(), negative_gradient, update, dropout);
     if (compact_) {
-      compact_->end_step(block_.data() + kernel_->size(), factor, optimizer_);
+      compact_->end_step(block_.data(), kernel_->size(), factor, optimizer_);
     }
     if (stop.stop_requested() || !after_step(batch.size(), loss)) {
       return;
@@ -171,13 +171,13 @@ void BatchTrainer<T>::run_steps(const TrainingConfig& rule,
   }
 }
 
-/// Parameters include those of the input stage, whereas moments cover only the layers.
+/// Parameters include those of the input stage, whereas moments cover only the dense ones.
 template <class T>
 std::size_t BatchTrainer<T>::flat_size(std::size_t buffer_size) const {
-  if (buffer_size > kernel_->size()) {
+  if (buffer_size == block_.size()) {
     return member_spec(rule_).parameter_size();
   }
-  return buffer_size == 0 ? 0 : parameter_count(rule_.topology);
+  return buffer_size == 0 ? 0 : member_spec(rule_).dense_size();
 }
 
 template <class T>

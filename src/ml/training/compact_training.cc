@@ -16,20 +16,35 @@ CompactTraining<T>::CompactTraining(const TrainingConfig& rule,
       category_dropout_(rule.category_dropout),
       text_dropout_(rule.text_dropout),
       embeddings_(rule.inputs.embedding_rows(), rule.topology.units[1], kernels()),
-      scales_(rule, relevance, kernels()) {}
+      scales_(rule, relevance, kernels()),
+      waves_(rule.inputs.periodic_fields() * kFrequencies),
+      periodic_gradient_(inputs.periodic_size()) {}
 
 template <class T>
 void CompactTraining<T>::begin_step(const Dropout& dropout) {
   inputs_.set_training({.category_dropout = category_dropout_,
                         .text_dropout = text_dropout_,
                         .random = SplitMix64(dropout.step_seed()),
-                        .optimizer = &embeddings_});
+                        .optimizer = &embeddings_,
+                        .periodic_gradient = periodic_gradient_.data()});
 }
 
 template <class T>
-void CompactTraining<T>::end_step(T* block, double factor, const BatchOptimizer<T>& optimizer) {
+void CompactTraining<T>::end_step(T* parameters,
+                                  std::size_t offset,
+                                  double factor,
+                                  BatchOptimizer<T>& optimizer) {
   const FlushSubnormals flush;
-  embeddings_.step(block, embedding_rate_ * factor);
+  constexpr double kWeightRateFactor = 0.3;
+  const std::span<T> gradient = periodic_gradient_.span();
+  const auto update = [&](std::size_t first, std::size_t end, std::size_t fan_in, double rate) {
+    optimizer.update_chunk(
+        parameters, gradient.data() + first, offset + first, end - first, fan_in, rate);
+  };
+  update(0, 2 * waves_, 0, 1);  // Like biases, frequencies and phases do not decay.
+  update(2 * waves_, gradient.size(), kFrequencies, kWeightRateFactor);
+  std::ranges::fill(gradient, T(0));
+  embeddings_.step(parameters + offset + gradient.size(), embedding_rate_ * factor);
   scales_.end_step(factor, optimizer);
   inputs_.set_training({});
 }

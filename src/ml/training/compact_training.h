@@ -23,9 +23,9 @@ class CompactTraining {
 
   /// Puts the input stage into training mode for the step of `dropout`.
   void begin_step(const Dropout& dropout);
-  /// Updates the scales and the input stage's parameters, `block`, and returns to inference mode.
-  /// `factor` is the schedule's learning rate multiplier.
-  void end_step(T* block, double factor, const BatchOptimizer<T>& optimizer);
+  /// Updates the scales and the input stage's `parameters`, which start at `offset`, and returns to
+  /// inference mode. `factor` is the schedule's learning rate multiplier.
+  void end_step(T* parameters, std::size_t offset, double factor, BatchOptimizer<T>& optimizer);
   [[nodiscard]] InputScales<T>& scales() { return scales_; }
 
   /// Returns the optimisers' state between two steps.
@@ -40,6 +40,8 @@ class CompactTraining {
   double text_dropout_;
   EmbeddingOptimizer<T> embeddings_;
   InputScales<T> scales_;
+  std::size_t waves_;  // The frequencies of all periodic embeddings.
+  AlignedArray<T> periodic_gradient_;
 };
 
 /// Returns an upper bound on the size of CompactTraining::state().

@@ -6,6 +6,8 @@
 #include <cstdint>
 #include <random>
 
+#include "ml/kernel/kernel_table.h"
+#include "ml/numerics/exact_math.h"
 #include "ml/parameter_bytes.h"
 
 namespace gradmill::ml {
@@ -30,6 +32,24 @@ double bound_of(const TrainingConfig& rule, std::size_t n) {
   return (is_scaled ? rule.output_init_scale : 1) * std::sqrt(6 / (before_relu ? in : in + out));
 }
 
+/// Spaces the frequencies geometrically, so that a number has both trends and details from the
+/// start, whatever its scale. Each is drawn from its own interval.
+template <class T>
+void draw_periodic_embeddings(const TrainingConfig& rule, std::mt19937& generator, T* to) {
+  const std::size_t waves = rule.inputs.periodic_fields() * kFrequencies;
+  const double lowest = std::max(0.03, rule.frequency_max / 100);
+  const double range = waves > 0 ? exact_log(rule.frequency_max / lowest) : 0;
+  for (std::size_t n = 0; n < waves; ++n) {
+    const double rank = (static_cast<double>(n % kFrequencies) + uniform(generator)) / kFrequencies;
+    to[n] = static_cast<T>(lowest * exact_exp(rank * range));
+    to[waves + n] = static_cast<T>(uniform(generator));
+  }
+  constexpr double kWeightBound = 0.1;
+  std::generate(to + 2 * waves, to + rule.inputs.periodic_size(), [&] {
+    return static_cast<T>((2 * uniform(generator) - 1) * kWeightBound);
+  });
+}
+
 }  // namespace
 
 template <class T>
@@ -52,9 +72,10 @@ std::vector<T> initial_parameters(const TrainingConfig& rule) {
       }
     }
   }
+  draw_periodic_embeddings(rule, generator, parameters.data() + parameter_count(rule.topology));
   // Zeros would leave a network whose only input is text without a gradient.
   constexpr double kEmbeddingBound = 0.02;
-  std::generate_n(parameters.data() + parameter_count(rule.topology), spec.embedding_size(), [&] {
+  std::generate_n(parameters.data() + spec.dense_size(), spec.embedding_size(), [&] {
     return static_cast<T>((2 * uniform(generator) - 1) * kEmbeddingBound);
   });
   return parameters;

@@ -75,28 +75,25 @@ void BatchOptimizer<T>::update_chunk(T* parameters,
                                      const T* negative_gradient,
                                      std::size_t offset,
                                      std::size_t size,
-                                     std::size_t inputs) {
+                                     std::size_t inputs,
+                                     double factor) {
   T* const p = parameters + offset;
   const T keep = inputs > 0 ? keep_ : T(1);
+  const T rate = scheduled_rate_ * layer_scale(inputs) * static_cast<T>(factor);
   if (optimizer_ == Optimizer::kAdam) {
+    AdamStep<T> step = adam_coefficients(inputs);
+    step.rate *= static_cast<T>(factor);
     table_.adam_step(p,
                      state_.first.data() + offset,
                      state_.second.data() + offset,
                      negative_gradient,
                      size,
-                     adam_coefficients(inputs));
+                     step);
   } else if (optimizer_ == Optimizer::kMomentum) {
-    table_.momentum_step(p,
-                         state_.first.data() + offset,
-                         negative_gradient,
-                         size,
-                         scale_,
-                         scheduled_rate_ * layer_scale(inputs),
-                         keep,
-                         momentum_);
+    table_.momentum_step(
+        p, state_.first.data() + offset, negative_gradient, size, scale_, rate, keep, momentum_);
   } else {
-    table_.sgd_step(
-        p, negative_gradient, size, scheduled_rate_ * layer_scale(inputs) * scale_, keep);
+    table_.sgd_step(p, negative_gradient, size, rate * scale_, keep);
   }
 }
 

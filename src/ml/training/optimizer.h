@@ -28,12 +28,13 @@ class BatchOptimizer {
   void begin_step(double factor, std::size_t rows);
   /// Applies the optimiser's update to the elements [offset, offset + size) of `parameters`.
   /// `negative_gradient`, [size], is summed over the batch. `inputs` is the layer's fan-in, or 0
-  /// for biases.
+  /// for biases. `factor` multiplies the learning rate.
   void update_chunk(T* parameters,
                     const T* negative_gradient,
                     std::size_t offset,
                     std::size_t size,
-                    std::size_t inputs);
+                    std::size_t inputs,
+                    double factor = 1);
 
   /// Returns Adam's coefficients in the current step. `inputs` is as for update_chunk().
   [[nodiscard]] AdamStep<T> adam_coefficients(std::size_t inputs) const;

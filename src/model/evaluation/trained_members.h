@@ -13,8 +13,8 @@
 namespace gradmill::evaluation {
 
 struct TrainedMembers {
-  std::vector<ml::WeightedMember> members{};  ///< Empty while a search has only run trials.
-  ml::Selection selection{};                  ///< Empty for training in rounds.
+  std::vector<ml::WeightedMember> members{};
+  ml::Selection selection{};  ///< Empty for training in rounds.
 };
 
 /// Decodes the fit records in `results`, which must outlive them. Throws Error(kInvalidInput).

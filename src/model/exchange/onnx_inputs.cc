@@ -1,5 +1,7 @@
 #include "model/exchange/onnx_inputs.h"
 
+#include <numbers>
+#include <numeric>
 #include <utility>
 
 #include "ml/parameter_bytes.h"
@@ -33,13 +35,16 @@ InputNodes::InputNodes(OnnxGraph& graph, ml::InputLayout layout, std::string row
       layout_(std::move(layout)),
       rows_(std::move(rows)),
       order_(layout_.dense_inputs()) {
-  Group copied, numbers, bins, one_hot, statistics, embeddings;
+  Group copied, numbers, bins, one_hot, statistics, embeddings, periodic;
   const std::vector<ml::FieldOffsets> offsets = layout_.offsets();
   for (std::size_t n = 0; n < layout_.fields.size(); ++n) {
     const ml::InputField& field = layout_.fields[n];
     const std::size_t source = offsets[n].value;
     if (field.has_statistics() || field.has_embeddings()) {
       (field.has_statistics() ? statistics : embeddings).add_table(source, field.vocabulary);
+    }
+    if (field.encoding == ml::InputEncoding::kPeriodic) {
+      periodic.sources.push_back(static_cast<std::int64_t>(source));
     }
     for (std::size_t k = 0; k < layout_.inputs_of(field); ++k) {
       const std::size_t input = offsets[n].input + k;
@@ -61,6 +66,14 @@ InputNodes::InputNodes(OnnxGraph& graph, ml::InputLayout layout, std::string row
   }
   add_dense_parts(copied, numbers, bins, one_hot);
   place(statistics);
+  if (!periodic.sources.empty()) {
+    periodic.inputs.resize(offsets.front().input);
+    std::ranges::iota(periodic.inputs, 0);
+    place(periodic);
+    const std::string numbers_of_waves = clipped("periodic", periodic);
+    const std::string axes = graph_.list("periodic.axes", std::vector<std::int64_t>{2});
+    periodic_numbers_ = graph_.node("Unsqueeze", "periodic.numbers", {numbers_of_waves, axes});
+  }
   statistics_rows_ = table_rows("statistics", statistics);
   embedding_rows_ = table_rows("embedding", embeddings);
 }
@@ -74,12 +87,7 @@ void InputNodes::add_dense_parts(const Group& copied,
     place(copied);
   }
   if (!numbers.inputs.empty()) {
-    const std::string z = select("numbers.standardized", numbers);
-    const std::string ratio = graph_.with_floats("Div", "numbers.ratio", z, {layout_.clip});
-    const std::string square = graph_.node("Mul", "numbers.square", {ratio, ratio});
-    const std::string sum = graph_.with_floats("Add", "numbers.sum", square, {1});
-    parts_.push_back(
-        graph_.node("Div", "numbers.clipped", {z, graph_.node("Sqrt", "numbers.root", {sum})}));
+    parts_.push_back(clipped("numbers", numbers));
     place(numbers);
   }
   if (!bins.inputs.empty()) {
@@ -95,6 +103,40 @@ void InputNodes::add_dense_parts(const Group& copied,
     parts_.push_back(graph_.node("Cast", "one_hot", {matches}, {{"to", onnx::TensorProto::FLOAT}}));
     place(one_hot);
   }
+}
+
+std::string InputNodes::clipped(const std::string& name, const Group& numbers) {
+  const std::string z = select(name + ".standardized", numbers);
+  const std::string ratio = graph_.with_floats("Div", name + ".ratio", z, {layout_.clip});
+  const std::string square = graph_.node("Mul", name + ".square", {ratio, ratio});
+  const std::string sum = graph_.with_floats("Add", name + ".sum", square, {1});
+  return graph_.node("Div", name + ".clipped", {z, graph_.node("Sqrt", name + ".root", {sum})});
+}
+
+/// Returns [N, periodic fields * periodic_width].
+std::string InputNodes::periodic_outputs(const std::string& name, const PeriodicTensors& periodic) {
+  const std::int64_t fields = layout_.periodic_fields();
+  const std::int64_t waves = std::ssize(periodic.frequencies) / fields;
+  const auto in_radians = [&](const char* suffix, std::vector<float> turns) {
+    for (float& value : turns) {
+      value = static_cast<float>(2 * std::numbers::pi * value);
+    }
+    return graph_.tensor(name + suffix, {fields, waves}, ml::bytes_from<float>(turns));
+  };
+  const auto apply =
+      [&](const char* type, const char* suffix, const std::vector<std::string>& inputs) {
+        return graph_.node(type, name + suffix, inputs);
+      };
+  std::string x =
+      apply("Mul", ".scaled", {periodic_numbers_, in_radians(".frequency", periodic.frequencies)});
+  x = apply(
+      "Cos", ".cosines", {apply("Add", ".angles", {x, in_radians(".phase", periodic.phases)})});
+  x = apply(
+      "Unsqueeze", ".columns", {x, graph_.list(name + ".axes", std::vector<std::int64_t>{3})});
+  const std::string weights = graph_.tensor(name + ".weight",
+                                            {fields, layout_.periodic_width, waves},
+                                            ml::bytes_from<float>(periodic.weights));
+  return apply("Flatten", ".outputs", {apply("MatMul", ".sums", {weights, x})});
 }
 
 std::string InputNodes::select(const std::string& name, const Group& group) {
@@ -116,7 +158,9 @@ void InputNodes::place(const Group& group) {
   }
 }
 
-std::string InputNodes::dense(const std::string& prefix, std::span<const float> statistics) {
+std::string InputNodes::dense(const std::string& prefix,
+                              std::span<const float> statistics,
+                              const PeriodicTensors& periodic) {
   std::vector<std::string> parts = parts_;
   if (!statistics.empty()) {
     const std::int64_t columns = layout_.statistics;
@@ -125,6 +169,9 @@ std::string InputNodes::dense(const std::string& prefix, std::span<const float> 
                                             ml::bytes_from(statistics));
     const std::string found = graph_.node("Gather", table + ".found", {table, statistics_rows_});
     parts.push_back(graph_.node("Flatten", table + ".inputs", {found}));
+  }
+  if (!periodic_numbers_.empty()) {
+    parts.push_back(periodic_outputs(prefix + "periodic", periodic));
   }
   return graph_.gather_columns(
       prefix + "inputs", graph_.node("Concat", prefix + "parts", parts, {{"axis", 1}}), order_);

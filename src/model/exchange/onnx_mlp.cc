@@ -80,7 +80,11 @@ class MlpExporter final : public MemberExporter {
       expanded_.emplace(graph_, layout, rows_);
     }
     const std::vector<float> embeddings = lookup_table(tensors, "embedding");
-    return {expanded_->dense(prefix, lookup_table(tensors, "statistics")),
+    return {expanded_->dense(prefix,
+                             lookup_table(tensors, "statistics"),
+                             {lookup_table(tensors, "periodic.frequency"),
+                              lookup_table(tensors, "periodic.phase"),
+                              lookup_table(tensors, "periodic.weight")}),
             embeddings.empty() ? "" : expanded_->embedded(prefix, embeddings)};
   }
 

@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "base/number_text.h"
 #include "ml/config_names.h"
+#include "ml/ensemble/portfolio.h"
 #include "ml/hyperparameters.h"
 #include "ml/learners/cnn/cnn_config.h"
 #include "ml/metrics/metric.h"
@@ -259,12 +260,19 @@ std::vector<Option> recipe_rows() {
       {.name = "budget",
        .type = OptionType::kDuration,
        .range = {1, kMillisecondsMax},
-       .help = "time for a hyperparameter search on all slots, e.g. 10min",
+       .help = "try as many candidates as all slots can train in this time, e.g. 10min",
        .is_common = true,
        .scopes = {&scope::kEnsemble},
        .excludes = "search",
        .store = [](Target to, Value value) { to.budget = value.duration(); }},
-      hyperparameter_row("search", {.scopes = {&scope::kEnsemble}}),
+      {.name = "search",
+       .type = OptionType::kInteger,
+       .range = {.least = 0, .most = ml::kFurtherCandidatesMax, .whole = true},
+       .help = "number of candidates beyond those of the preset auto",
+       .default_text = "from the preset",
+       .scopes = {&scope::kEnsemble},
+       .store = [](Target to,
+                   Value value) { to.search = static_cast<std::uint32_t>(value.number()); }},
       hyperparameter_row("members", {.scopes = {&scope::kEnsemble}}),
       hyperparameter_row("epochs", {.is_common = true, .is_for_cnns = true}),
       hyperparameter_row("eta", {.is_common = true, .is_for_cnns = true, .aliases = {"lr"}}),

@@ -79,7 +79,7 @@ Preset preset_for(const TrainingOptions& chosen) {
        values.contains("min_loss_change"))) {
     return {};
   }
-  return presets()[chosen.effort == Effort::kAccurate ? 1 : 0];
+  return presets()[chosen.is_thorough() ? 1 : 0];
 }
 
 /// Returns cross-entropy unless the user asks otherwise. The data may still imply regression.
@@ -208,10 +208,6 @@ TrainingOptions parse_training_options(const OptionValues& values) {
     if (values.contains(name)) {
       options.given.emplace(name);
     }
-  }
-  if (values.contains("search") && !values.contains("preset")) {
-    options.effort =
-        Effort::kAccurate;  // A varied fixed portfolio gains more than the first trials.
   }
   options.uses_preset_learning_rate = !values.contains("learning_rate");
   check_known_scopes(options);

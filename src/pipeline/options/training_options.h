@@ -21,8 +21,9 @@
 namespace gradmill::pipeline {
 
 /// The trade-off between training time and accuracy, as selected by --preset.
-enum class Effort { kAuto, kFast, kAccurate };
-inline constexpr std::array<std::string_view, 3> kEffortNames = {"auto", "fast", "accurate"};
+enum class Effort { kAuto, kFast, kAccurate, kBest };
+inline constexpr std::array<std::string_view, 4> kEffortNames = {
+    "auto", "fast", "accurate", "best"};
 
 /// How the work is divided: into whole fits, or each fit into rounds that average the updates of
 /// shards. kAuto chooses whole fits unless the table is too large.
@@ -70,8 +71,9 @@ struct TrainingOptions {
   /// The learners that the user named. If empty, they follow from the data and the other options.
   std::set<std::string> learners;
   std::uint64_t slots = 1;  ///< The tasks that the job can run at once. Only `budget` uses it.
-  /// The time budget that determines how many hyperparameter candidates to try. If 0,
-  /// the configured candidate count, `rule.search`, is used.
+  /// The number of candidates beyond those of the default preset. If unset, the preset decides.
+  std::optional<std::uint32_t> search;
+  /// If positive, `search` is chosen so that training takes at most about this long.
   std::chrono::milliseconds budget{0};
   std::vector<std::uint32_t> hidden;  ///< Width of each hidden layer.
   /// The training hyperparameters. Numeric values that the user did not set explicitly may be
@@ -92,6 +94,8 @@ struct TrainingOptions {
   bool uses_preset_learning_rate = false;
 
   [[nodiscard]] bool uses_default_recipe() const { return rounds == 0; }
+  /// Returns whether the preset is `accurate` or `best`.
+  [[nodiscard]] bool is_thorough() const { return effort >= Effort::kAccurate; }
   /// Returns whether the job trains all weights of a convolutional network.
   [[nodiscard]] bool trains_image_network() const { return fine_tune || is_cnn; }
 

@@ -4,8 +4,7 @@
 #include <string>
 
 #include "ml/ensemble/resumable_fit.h"
-#include "ml/hyperparameters.h"
-#include "ml/learners/mlp/search.h"
+#include "ml/learners/mlp/growth.h"
 #include "ml/parameter_bytes.h"
 
 namespace gradmill::pipeline {
@@ -16,8 +15,6 @@ using BudgetTime = std::chrono::duration<double>;
 
 /// Allows for scheduling a fit, and for transferring, validating and storing its result.
 constexpr BudgetTime kOverheadPerFit{0.05};
-/// The records of all trials stay in memory, so a long budget must not choose a huge search.
-constexpr std::uint32_t kBudgetCandidatesMax = 256;
 
 /// Times a fit with arbitrary labels. The features are real because the kernel skips zeros.
 BudgetTime time_fit(ml::TrainingConfig rule, ml::Shard shard) {
@@ -59,18 +56,22 @@ BudgetTime measure_time_per_work(std::span<const ml::TrainingConfig> networks,
   return time / work;
 }
 
+/// Keeps only the first `count` further candidates.
+ml::Portfolio with_further(ml::Portfolio portfolio, std::uint32_t count) {
+  portfolio.candidates.resize(portfolio.listed() + count);
+  portfolio.further = count;
+  return portfolio;
+}
+
 }  // namespace
 
 double work_per_slot(const ml::Portfolio& portfolio, std::size_t rows, Parallelism parallelism) {
   double longest = 0;
-  for (std::uint32_t n = 0; n < portfolio.search; ++n) {
-    const ml::LearnerPtr trial = portfolio.candidate(2 * portfolio.listed() + n);
-    longest = std::max(longest, trial == nullptr ? 0 : trial->cost(rows).work);
+  for (const ml::LearnerPtr& further : std::span(portfolio.candidates).last(portfolio.further)) {
+    longest = std::max(longest, further->cost(rows).work);
   }
-  ml::Portfolio without_search = portfolio;
-  without_search.search = 0;
   const double critical_path =
-      2 * (longest + ml::job_work_max(without_search, rows) / portfolio.members());
+      longest + 2 * ml::job_work_max(with_further(portfolio, 0), rows) / portfolio.members();
   const double total = ml::job_work_max(portfolio, rows);
   const double slots = std::max(1.0, static_cast<double>(parallelism.slots));
   const double slots_per_fit = std::min(slots, static_cast<double>(parallelism.shards));
@@ -78,7 +79,7 @@ double work_per_slot(const ml::Portfolio& portfolio, std::size_t rows, Paralleli
 }
 
 std::uint32_t candidates_within_budget(std::chrono::duration<double> budget,
-                                       ml::Portfolio portfolio,
+                                       const ml::Portfolio& portfolio,
                                        std::span<const ml::TrainingConfig> networks,
                                        std::size_t rows,
                                        const ml::Shard& sample,
@@ -87,13 +88,13 @@ std::uint32_t candidates_within_budget(std::chrono::duration<double> budget,
   const BudgetTime time_per_work = measure_time_per_work(networks, sample);
   budget -= BudgetClock::now() - start;
   std::uint32_t affordable = 0;
-  for (std::uint32_t too_many = kBudgetCandidatesMax + 1; too_many - affordable > 1;) {
-    portfolio.search = (affordable + too_many) / 2;
-    const BudgetTime time = time_per_work * work_per_slot(portfolio, rows, parallelism) +
-                            kOverheadPerFit * ml::fit_count_max(portfolio);
-    (time <= budget ? affordable : too_many) = portfolio.search;
+  for (std::uint32_t too_many = portfolio.further + 1; too_many - affordable > 1;) {
+    const ml::Portfolio shorter = with_further(portfolio, (affordable + too_many) / 2);
+    const BudgetTime time = time_per_work * work_per_slot(shorter, rows, parallelism) +
+                            kOverheadPerFit * ml::fit_count_max(shorter);
+    (time <= budget ? affordable : too_many) = shorter.further;
   }
-  return ml::find_hyperparameter("search")->range.contains(affordable) ? affordable : 0;
+  return affordable;
 }
 
 }  // namespace gradmill::pipeline

@@ -22,13 +22,13 @@ struct Parallelism {
                                    std::size_t rows,
                                    Parallelism parallelism);
 
-/// Estimates the largest search with which slots like this machine's cores finish `portfolio` on
-/// `rows` rows within `budget`. Returns 0 if no search fits.
+/// Estimates how many of the further candidates of `portfolio` slots like this machine's cores can
+/// train on `rows` rows within `budget`, after the listed ones.
 ///
 /// The estimate times its `networks` on `sample`, the features of a few hundred rows. It assumes
 /// that the most expensive candidates are selected and that no fit stops early.
 [[nodiscard]] std::uint32_t candidates_within_budget(std::chrono::duration<double> budget,
-                                                     ml::Portfolio portfolio,
+                                                     const ml::Portfolio& portfolio,
                                                      std::span<const ml::TrainingConfig> networks,
                                                      std::size_t rows,
                                                      const ml::Shard& sample,

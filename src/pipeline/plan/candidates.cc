@@ -2,10 +2,11 @@
 
 #include <algorithm>
 #include <cmath>
+#include <utility>
 #include <vector>
 
 #include "ml/crosses/cross.h"
-#include "ml/learners/mlp/search.h"
+#include "ml/learners/mlp/growth.h"
 #include "pipeline/plan/metric_choice.h"
 
 namespace gradmill::pipeline {
@@ -39,20 +40,20 @@ double epoch_factor(std::size_t rows) {
 class CandidateBuilder {
  public:
   CandidateBuilder(const DataShape& data, const TrainingOptions& options)
-      : data_(data), options_(options), rule_(options.rule), epochs_(standard_epochs(data.rows)) {}
-
-  ml::TrainingConfig make(CandidateKind kind) {
+      : data_(data), options_(options), rule_(options.rule), epochs_(standard_epochs(data.rows)) {
     set_common_hyperparameters();
     if (!data_.inputs.empty()) {
       set_table_hyperparameters();
     }
+  }
+
+  ml::TrainingConfig make(CandidateKind kind) {
     switch (kind) {
       case CandidateKind::kBinned:
       case CandidateKind::kUncrossed:
-        make_binned();
+        rule_.dropout = has_classes() ? rule_.dropout : 0.05;
         break;
       case CandidateKind::kSelective:
-      case CandidateKind::kCrossed:
         make_selective();
         break;
       case CandidateKind::kSmooth:
@@ -62,13 +63,6 @@ class CandidateBuilder {
         make_wide();
         weigh_by_relevance();
         break;
-      case CandidateKind::kSparse:
-        make_selective();
-        enlarge({128, 128}, 4);
-        break;
-      case CandidateKind::kDeep:
-        make_deep();
-        break;
       case CandidateKind::kShallow:
         make_shallow();
         break;
@@ -76,16 +70,58 @@ class CandidateBuilder {
         make_fast();
         break;
     }
-    rule_.output = output_for_metric(data_, options_.metric).value_or(rule_.output);
-    relax_clipping();
     if (is_large(data_)) {
-      adapt_to_many_rows(kind);
+      adapt_to_many_rows();
+      if (kind == CandidateKind::kSmooth &&
+          has_fields(InputEncoding::kCode)) {  // Many rows support a model of every code.
+        recode_fields(rule_.inputs, InputEncoding::kCode, InputEncoding::kEmbedding);
+        rule_.embedding_rate = kEmbeddingRate;
+      }
     }
     if (kind == CandidateKind::kUncrossed) {
       rule_.inputs.cross_inputs = data_.single_inputs;
-    } else if (is_large(data_) || kind == CandidateKind::kCrossed || kind == CandidateKind::kFast) {
+    } else if (is_large(data_) || kind == CandidateKind::kFast) {
       rule_.inputs.cross_inputs = data_.cross_inputs;
     }
+    return finish();
+  }
+
+  /// The data must have table columns.
+  ml::TrainingConfig make(const NetworkRecipe& recipe) {
+    hidden_ = recipe.hidden;
+    // Beyond the rows of a large table, adapt_to_many_rows() continues this law.
+    const auto rows = static_cast<double>(std::min(data_.rows, kRowsOfLargeTable));
+    epochs_ = std::min(240.0, recipe.steps * 64 / std::sqrt(1000 * rows));
+    rule_.learning_rate *= recipe.rate_factor;
+    rule_.dropout = recipe.dropout;
+    rule_.weight_decay = recipe.weight_decay;
+    rule_.label_smoothing = has_classes() ? recipe.label_smoothing : 0;
+    rule_.smooth_start = 0;
+    rule_.output_init_scale = 0.1;
+    if (rule_.optimizer == ml::Optimizer::kAdam) {
+      rule_.input_l1 = recipe.input_l1;
+      rule_.input_scale_rate = recipe.input_scale_rate;
+      rule_.relevance_power = recipe.relevance_power;
+      if (recipe.relevance_power > 0) {
+        weigh_by_relevance();
+      }
+    }
+    set_inputs(recipe);
+    if (recipe.loss == NetworkRecipe::kSquaredError) {
+      use_squared_error();
+    } else if (recipe.loss == NetworkRecipe::kOtherDeviance) {
+      use_other_deviance();
+    }
+    if (is_large(data_)) {
+      adapt_to_many_rows();
+    }
+    return finish();
+  }
+
+ private:
+  ml::TrainingConfig finish() {
+    rule_.output = output_for_metric(data_, options_.metric).value_or(rule_.output);
+    relax_clipping();
     recode_fields(rule_.inputs, InputEncoding::kCode, InputEncoding::kIgnored);
     rule_.epochs = static_cast<std::uint32_t>(std::lround(epochs_));
     apply_overrides(options_, rule_);
@@ -95,19 +131,44 @@ class CandidateBuilder {
     return rule_;
   }
 
- private:
-  [[nodiscard]] bool has_classes() const { return ml::has_classes(data_.objective); }
-  [[nodiscard]] bool has_many_classes() const {
-    return has_classes() && data_.outputs > ml::kCrossLabelsMax;
+  void set_inputs(const NetworkRecipe& recipe) {
+    ml::InputLayout& inputs = rule_.inputs;
+    inputs.clip = 6;
+    inputs.cross_inputs = cross_inputs_for(recipe.statistics, data_);
+    if (!recipe.embeds_categories && inputs.cross_inputs > 0 && data_.category_inputs > 0) {
+      recode_fields(inputs, InputEncoding::kEmbedding, InputEncoding::kIgnored);
+    }
+    // The encoder gives bins to the numbers that have enough distinct values.
+    for (ml::InputField& field : inputs.fields) {
+      if (!std::exchange(field.edges, {}).empty() && recipe.frequency_max > 0) {
+        field.encoding = InputEncoding::kPeriodic;
+        inputs.periodic_width = recipe.periodic_width;
+        rule_.frequency_max = recipe.frequency_max;
+      }
+    }
   }
+
+  void use_squared_error() {
+    if (rule_.output.link == ml::Link::kLog) {
+      rule_.output.link = ml::Link::kIdentity;
+    }
+  }
+
+  void use_other_deviance() {
+    if (data_.targets.spans_magnitudes && ml::is_exponential(rule_.output.link)) {
+      rule_.output.link = rule_.output.link == ml::Link::kLog ? ml::Link::kGamma : ml::Link::kLog;
+    }
+  }
+
+  [[nodiscard]] bool has_classes() const { return ml::has_classes(data_.objective); }
   [[nodiscard]] bool has_fields(InputEncoding encoding) const {
     return count_fields(rule_.inputs, encoding) > 0;
   }
 
   /// More folds also mean more rows per member, but further candidates gain more.
   [[nodiscard]] std::uint32_t fold_count() const {
-    if (options_.effort == Effort::kAccurate) {
-      return data_.inputs.empty() || has_only_text(data_) ? 16 : 10;
+    if (options_.is_thorough() && !has_table_columns(data_)) {
+      return 16;
     }
     return options_.effort == Effort::kFast ? 4 : 8;
   }
@@ -141,47 +202,11 @@ class CandidateBuilder {
     rule_.text_dropout = has_fields(InputEncoding::kBag) ? 0.5 : 0;
   }
 
-  void make_binned() {
-    if (data_.rows < kRowsToGrow) {
-      make_wide();
-      epochs_ =
-          std::min(epochs_, standard_epochs(data_.rows) * (data_.rows < kRowsOfSmallTable ? 1 : 2));
-    } else if (has_many_classes() && options_.effort == Effort::kAccurate && !is_large(data_)) {
-      make_wide_for_many_classes();
-    } else if (!has_classes()) {
-      rule_.dropout = 0.05;
-    }
-  }
-
   void make_wide() {
     if (data_.rows >= kRowsOfTinyTable) {
       hidden_ = {256, 256};
     }
     epochs_ = data_.rows < kRowsOfTinyTable ? kEpochsOfTinyTable : generous_epochs(data_.rows);
-  }
-
-  void enlarge(std::vector<std::uint32_t> hidden, double longer) {
-    hidden_ = std::move(hidden);
-    epochs_ *= longer;
-    rule_.dropout = 0.15;
-    rule_.input_l1 = 0.05;
-  }
-
-  /// Many classes need width, and gain from label smoothing. The temperature restores calibration.
-  void make_wide_for_many_classes() {
-    make_wide();
-    epochs_ *= 1.5;
-    rule_.dropout = 0.15;
-    rule_.label_smoothing = 0.1;
-  }
-
-  void make_deep() {
-    make_smooth();
-    if (has_many_classes()) {
-      make_wide_for_many_classes();
-    } else {
-      enlarge({128, 128, 128}, 2);
-    }
   }
 
   /// Clipping protects against outliers, but distorts a target that follows a long-tailed column.
@@ -201,7 +226,7 @@ class CandidateBuilder {
 
   void make_smooth() {
     hidden_ = {128, 64};
-    epochs_ = data_.rows < kRowsOfTinyTable ? kEpochsOfTinyTable : 2 * epochs_;
+    epochs_ *= 2;
     rule_.dropout = 0.05;
     rule_.input_scale_rate = 0.06;
     rule_.output_init_scale = 0.1;
@@ -210,16 +235,11 @@ class CandidateBuilder {
       field.edges.clear();
     }
     recode_days(InputEncoding::kIgnored);
-    if (rule_.output.link == ml::Link::kLog) {  // Lets validation choose between the links.
-      rule_.output.link = ml::Link::kIdentity;
-    }
+    use_squared_error();
   }
 
   void make_selective() {
-    if (data_.targets.spans_magnitudes && ml::is_exponential(rule_.output.link)) {
-      // Lets validation choose between the losses.
-      rule_.output.link = rule_.output.link == ml::Link::kLog ? ml::Link::kGamma : ml::Link::kLog;
-    }
+    use_other_deviance();
     if (has_classes() && data_.category_inputs > 0) {  // Their statistics stand for categories.
       recode_fields(rule_.inputs, InputEncoding::kEmbedding, InputEncoding::kIgnored);
     }
@@ -253,23 +273,19 @@ class CandidateBuilder {
     rule_.inputs.cross_inputs = data_.single_inputs;
   }
 
-  /// Many rows need fewer epochs and less regularisation, and support a model of every code.
-  void adapt_to_many_rows(CandidateKind kind) {
+  /// Many rows need fewer epochs and less regularisation.
+  void adapt_to_many_rows() {
     const double factor = epoch_factor(data_.rows);
     // Averaged steps make less progress, so a fit in rounds gets the work of two whole fits.
     epochs_ = std::max(1.0, epochs_ * factor * (training_shard_count(data_, options_) > 1 ? 2 : 1));
     rule_.dropout *= factor;
     rule_.input_l1 *= factor * factor;
-    if (kind == CandidateKind::kSmooth && has_fields(InputEncoding::kCode)) {
-      recode_fields(rule_.inputs, InputEncoding::kCode, InputEncoding::kEmbedding);
-      rule_.embedding_rate = kEmbeddingRate;
-    }
   }
 
   void weigh_by_relevance() {
     if (has_many_columns(data_) && !rule_.inputs.empty() &&
         rule_.optimizer == ml::Optimizer::kAdam) {
-      rule_.relevance_power = 1;
+      rule_.relevance_power = std::max(1.0, rule_.relevance_power);
     }
   }
 
@@ -306,6 +322,12 @@ ml::TrainingConfig make_candidate(CandidateKind kind,
                                   const DataShape& data,
                                   const TrainingOptions& options) {
   return CandidateBuilder(data, options).make(kind);
+}
+
+ml::TrainingConfig make_candidate(const NetworkRecipe& recipe,
+                                  const DataShape& data,
+                                  const TrainingOptions& options) {
+  return CandidateBuilder(data, options).make(recipe);
 }
 
 std::size_t count_fields(const ml::InputLayout& layout, InputEncoding encoding) {

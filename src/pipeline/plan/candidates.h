@@ -1,7 +1,8 @@
-// The kinds of network that the default recipe chooses from. bench/NOTES.md has the experiments
-// behind their hyperparameters.
+// Turns descriptions of networks into training configurations for a table. bench/NOTES.md has the
+// experiments behind their hyperparameters.
 #pragma once
 
+#include "pipeline/plan/ladder.h"
 #include "pipeline/plan/recipe.h"
 
 namespace gradmill::pipeline {
@@ -22,21 +23,24 @@ inline constexpr double kEmbeddingRate = 0.1;
   return !is_large(data) && data.cross_inputs > data.single_inputs;
 }
 
+/// The networks for large tables, text, heads, the fast preset, and jobs that compare none. Those
+/// of other tables are in ladder.h.
 enum class CandidateKind {
-  kBinned,     ///< Numbers in bins and embedded categories. The best single choice on most tables.
+  kBinned,     ///< Numbers in bins and embedded categories.
   kSelective,  ///< A small network that shrinks useless inputs, and uses target statistics.
-  kCrossed,    ///< Like kSelective, with the crosses of several columns too.
   kUncrossed,  ///< Like kBinned on a large table, but with the statistics of single columns only.
   kSmooth,     ///< No bins and longer training, for smooth functions.
   kWide,       ///< Like kBinned, but large enough for hard problems without a chance to grow.
-  kSparse,     ///< Like kSelective, but larger and trained for longer.
-  kDeep,       ///< Like kSmooth, but larger and more regularised.
   kShallow,    ///< One hidden layer, for text.
   kFast,       ///< The network of the fast preset.
 };
 
 /// Returns the training rule of a candidate, with the user's overrides applied.
 [[nodiscard]] ml::TrainingConfig make_candidate(CandidateKind kind,
+                                                const DataShape& data,
+                                                const TrainingOptions& options);
+
+[[nodiscard]] ml::TrainingConfig make_candidate(const NetworkRecipe& recipe,
                                                 const DataShape& data,
                                                 const TrainingOptions& options);
 
@@ -49,5 +53,14 @@ void recode_fields(ml::InputLayout& layout, ml::InputEncoding from, ml::InputEnc
 [[nodiscard]] bool has_many_columns(const DataShape& data);
 
 [[nodiscard]] bool has_only_text(const DataShape& data);
+/// Returns `data` with its text columns ignored.
+[[nodiscard]] inline DataShape without_text(DataShape data) {
+  recode_fields(data.inputs, ml::InputEncoding::kBag, ml::InputEncoding::kIgnored);
+  return data;
+}
+/// Returns false for images, embeddings, and text alone.
+[[nodiscard]] inline bool has_table_columns(const DataShape& data) {
+  return !data.inputs.empty() && !has_only_text(data);
+}
 
 }  // namespace gradmill::pipeline

@@ -40,11 +40,11 @@ ml::Shard sample_features(const Planning& planning, const DataShape& shape) {
   return {.rows = encoded.rows, .features = shape.features, .values = std::move(values)};
 }
 
-/// Sets the number of search trials in the options.
-void size_search_to_budget(Planning& planning,
-                           const DataShape& shape,
-                           const EnsembleRecipe& recipe) {
+/// Sets the number of further candidates in the options.
+void size_search_to_budget(Planning& planning, const DataShape& shape) {
   TrainingOptions& options = planning.options;
+  options.search = ml::kFurtherCandidatesMax;
+  const EnsembleRecipe recipe = choose_recipe(planning, shape);
   const std::uint32_t candidates = candidates_within_budget(
       options.budget - (std::chrono::steady_clock::now() - planning.started),
       recipe.portfolio,
@@ -52,21 +52,13 @@ void size_search_to_budget(Planning& planning,
       shape.rows,
       sample_features(planning, shape),
       {options.slots, recipe.shards});
-  if (candidates == 0) {
-    planning.note({.code = "budget",
-                   .message = "the budget leaves no time for a search",
-                   .remedy = {.option = "budget", .advice = "omit {} to reproduce this run"}});
-    return;
-  }
-  options.rule.search = candidates;
-  options.given.insert("search");
-  planning.note({.code = "budget",
-                 .message = "the budget allows " + std::to_string(candidates) + " candidates",
-                 .remedy = {"search",
-                            std::to_string(candidates),
-                            options.values.contains("preset")
-                                ? "use {} to reproduce this run"
-                                : "use {} and the preset auto to reproduce this run"}});
+  options.search = candidates;
+  planning.note(
+      {.code = "budget",
+       .message = candidates == 0
+                      ? "the budget leaves no time for further candidates"
+                      : "the budget allows " + std::to_string(candidates) + " further candidates",
+       .remedy = {"search", std::to_string(candidates), "use {} instead to reproduce this run"}});
 }
 
 /// Gives every row its fold and shard. May add a member; see choose_held_out_folds().
@@ -135,7 +127,7 @@ Training plan_ensemble(Planning& planning) {
     recipe = choose_recipe(planning, shape);
   }
   if (planning.options.budget.count() > 0) {
-    size_search_to_budget(planning, shape, recipe);
+    size_search_to_budget(planning, shape);
     recipe = choose_recipe(planning, shape);
   }
   throw_if_stopped(planning.options.stop);
@@ -150,8 +142,7 @@ Training plan_ensemble(Planning& planning) {
   }
   Diagnostics& notes = planning.schema.notes;
   std::ranges::move(learner_notes(shape, planning.options), std::back_inserter(notes));
-  std::ranges::move(limit_parameters(recipe.portfolio.candidates, recipe.portfolio.members()),
-                    std::back_inserter(notes));
+  std::ranges::move(limit_parameters(recipe.portfolio), std::back_inserter(notes));
   EnsemblePlan plan;
   plan.cross_names = std::move(crosses.names);
   plan.portfolio = std::move(recipe.portfolio);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <utility>
 
 #include <fmt/core.h>
 
@@ -9,6 +10,7 @@
 #include "ml/hyperparameters.h"
 #include "ml/learners/mlp/mlp_learner.h"
 #include "ml/learners/trees/tree_learner.h"
+#include "ml/numerics/random_draws.h"
 #include "pipeline/plan/candidates.h"
 #include "pipeline/plan/tree_candidates.h"
 
@@ -18,7 +20,7 @@ namespace {
 /// Returns one of the user's options that describes a network.
 std::optional<std::string> network_option(const TrainingOptions& options) {
   for (const std::string& name : options.given) {
-    if (name != "search" && name != "members") {
+    if (name != "members") {
       return ml::api_name(name);
     }
   }
@@ -36,7 +38,7 @@ Diagnostic obstacle_to_trees(const DataShape& data, const TrainingOptions& optio
   if (!options.uses_default_recipe()) {
     return {.message = "train in explicit rounds", .remedy = use_networks};
   }
-  if (data.inputs.empty() || has_only_text(data)) {
+  if (!has_table_columns(data)) {
     return {.message = "train on images or free text", .remedy = use_networks};
   }
   return {};
@@ -54,6 +56,15 @@ bool uses_trees(const DataShape& data, const TrainingOptions& options) {
 
 bool uses_networks(const TrainingOptions& options) {
   return options.learners.empty() || options.learners.contains("mlp");
+}
+
+/// Returns a random variation of a head, or of a network for text.
+ml::TrainingConfig varied_network(ml::TrainingConfig rule, std::uint32_t number) {
+  ml::SplitMix64 random(ml::SplitMix64(number).next());
+  rule.learning_rate *= ml::draw_log_uniform(random, 0.4, 2.5);
+  rule.dropout = ml::draw_one_of(random, {0.1, 0.3, 0.5});
+  rule.weight_decay = ml::draw_one_of(random, {0.01, 0.1, 1.0});
+  return rule;
 }
 
 }  // namespace
@@ -86,23 +97,56 @@ std::vector<ml::LearnerPtr> choose_learners(const DataShape& data,
   return learners;
 }
 
-Diagnostics limit_parameters(std::vector<ml::LearnerPtr>& candidates, std::uint32_t members) {
-  const std::size_t count = candidates.size();
-  std::uint64_t parameters = 0;
-  for (std::size_t n = 0; n < count; ++n) {
-    parameters += candidates[n]->cost(1).parameters * members;
-    if (n > 0 && parameters > ml::kParametersMax) {
-      candidates.resize(n);
-      return {
-          {.code = "candidates_skipped",
-           .message = fmt::format(
-               "trying only {} of {} candidates, because a model can have at most {} parameters",
-               n,
-               count,
-               ml::kParametersMax)}};
+std::vector<ml::LearnerPtr> further_learners(const DataShape& data,
+                                             const TrainingOptions& options,
+                                             const ml::TrainingConfig& first) {
+  const std::uint32_t count = further_candidate_count(data, options);
+  const bool adds_networks = uses_networks(options) && first.activation != ml::Activation::kMlPy;
+  const bool adds_trees = uses_trees(data, options) && training_shard_count(data, options) == 1;
+  std::vector<ml::LearnerPtr> learners;
+  for (std::uint32_t number = 0; learners.size() < count && (adds_networks || adds_trees);
+       ++number) {
+    const CandidateRecipe recipe = further_candidate(data, number);
+    if (const auto* const trees = std::get_if<TreeRecipe>(&recipe);
+        trees != nullptr && adds_trees) {
+      learners.push_back(std::make_shared<const ml::TreeLearner>(
+          make_trees(*trees, data, options, first.members)));
+    } else if (trees == nullptr && adds_networks) {
+      ml::TrainingConfig rule = has_table_columns(data)
+                                    ? make_candidate(std::get<NetworkRecipe>(recipe),
+                                                     number % 2 == 0 ? without_text(data) : data,
+                                                     options)
+                                    : varied_network(first, number);
+      rule.members = first.members;
+      learners.push_back(std::make_shared<const ml::MlpLearner>(std::move(rule)));
     }
   }
-  return {};
+  return learners;
+}
+
+Diagnostics limit_parameters(ml::Portfolio& portfolio) {
+  std::vector<ml::LearnerPtr> kept;
+  std::uint32_t further = 0;
+  std::uint64_t parameters = 0;
+  for (std::size_t n = 0; n < portfolio.candidates.size(); ++n) {
+    const std::uint64_t own = portfolio.candidates[n]->cost(1).parameters * portfolio.members();
+    if (n == 0 || parameters + own <= ml::kParametersMax) {
+      parameters += own;
+      further += n < portfolio.listed() ? 0U : 1U;
+      kept.push_back(portfolio.candidates[n]);
+    }
+  }
+  const std::size_t count = std::exchange(portfolio.candidates, kept).size();
+  portfolio.further = further;
+  if (kept.size() == count) {
+    return {};
+  }
+  return {{.code = "candidates_skipped",
+           .message = fmt::format(
+               "trying only {} of {} candidates, because a model can have at most {} parameters",
+               kept.size(),
+               count,
+               ml::kParametersMax)}};
 }
 
 Diagnostics learner_notes(const DataShape& data, const TrainingOptions& options) {

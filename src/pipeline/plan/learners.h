@@ -19,10 +19,15 @@ void check_learners(const DataShape& data, const TrainingOptions& options);
     std::uint32_t folds,
     std::span<const ml::TrainingConfig> networks);
 
-/// Drops the last candidates if a model with `members` members of each would exceed the parameter
+/// Drops the later candidates with which a model would exceed the parameter
 /// limit, as it can with very large vocabularies. Returns a note if it drops any.
-[[nodiscard]] Diagnostics limit_parameters(std::vector<ml::LearnerPtr>& candidates,
-                                           std::uint32_t members);
+[[nodiscard]] Diagnostics limit_parameters(ml::Portfolio& portfolio);
+
+/// Returns the further candidates of ladder.h that suit the job, with the folds of its `first`
+/// network.
+[[nodiscard]] std::vector<ml::LearnerPtr> further_learners(const DataShape& data,
+                                                           const TrainingOptions& options,
+                                                           const ml::TrainingConfig& first);
 
 /// Reports what choose_learners() leaves out.
 [[nodiscard]] Diagnostics learner_notes(const DataShape& data, const TrainingOptions& options);

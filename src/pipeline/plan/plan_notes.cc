@@ -21,9 +21,10 @@ std::string_view candidate_families(const ml::Portfolio& portfolio) {
 }
 
 std::string ensemble_note(const ml::Portfolio& portfolio) {
-  if (portfolio.search > 0) {
-    return fmt::format("searching among {} candidates for a weighted ensemble: up to {} fits",
-                       portfolio.search,
+  if (portfolio.further > 0) {
+    return fmt::format("training {} candidates ({}) for a weighted ensemble: up to {} fits",
+                       portfolio.candidates.size(),
+                       candidate_families(portfolio),
                        ml::fit_count_max(portfolio));
   }
   const bool is_network = portfolio.candidate(0)->name() == "mlp";

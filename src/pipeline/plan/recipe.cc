@@ -1,6 +1,7 @@
 #include "pipeline/plan/recipe.h"
 
 #include <algorithm>
+#include <array>
 #include <bit>
 #include <iterator>
 #include <utility>
@@ -11,7 +12,7 @@
 #include "base/error.h"
 #include "ml/ensemble/portfolio.h"
 #include "ml/hyperparameters.h"
-#include "ml/learners/mlp/search.h"
+#include "ml/learners/mlp/growth.h"
 #include "pipeline/options/option_scope.h"
 #include "pipeline/plan/candidates.h"
 #include "pipeline/plan/learners.h"
@@ -27,55 +28,45 @@ bool may_compare_candidates(const DataShape& data, const TrainingOptions& option
          !options.given.contains("epochs");
 }
 
-std::vector<CandidateKind> candidate_kinds(const DataShape& data, const TrainingOptions& options) {
+/// Returns the networks that the pilot fits compare.
+std::vector<ml::TrainingConfig> listed_networks(const DataShape& data,
+                                                const TrainingOptions& options) {
+  using enum CandidateKind;
   if (has_only_text(data)) {
-    return {CandidateKind::kShallow};
+    return {make_candidate(kShallow, data, options)};
   }
-  if (options.effort == Effort::kFast) {
-    return {CandidateKind::kFast};
+  if (options.effort == Effort::kFast || !may_compare_candidates(data, options)) {
+    return {make_candidate(options.effort == Effort::kFast ? kFast : kWide, data, options)};
   }
-  if (!may_compare_candidates(data, options)) {
-    return {CandidateKind::kWide};
-  }
-  const auto has = [&](ml::InputEncoding encoding) {
-    return count_fields(data.inputs, encoding) > 0;
+  // Text that is only noise, such as names, is easily overfitted, so most candidates ignore text.
+  const DataShape plain = without_text(data);
+  std::vector<ml::TrainingConfig> rules;
+  const auto add = [&](const auto& network) {
+    rules.push_back(make_candidate(network, rules.size() == 1 ? data : plain, options));
   };
-  const bool is_accurate = options.effort == Effort::kAccurate;
-  const bool tries_all = data.rows >= kRowsOfTinyTable || is_accurate;
-  std::vector<CandidateKind> kinds = {CandidateKind::kBinned};
-  if (tries_all || data.targets.spans_magnitudes || has_many_columns(data) ||
-      has(ml::InputEncoding::kCode) || has(ml::InputEncoding::kEmbedding)) {
-    kinds.push_back(CandidateKind::kSelective);
+  if (is_large(data)) {
+    std::ranges::for_each(std::array{kBinned, kSelective, kSmooth}, add);
+    if (data.cross_inputs > data.single_inputs) {
+      // Statistics are noisy, and distract a network from an interaction that it can learn exactly.
+      add(kUncrossed);
+    }
+  } else {
+    std::ranges::for_each(default_networks(data), add);
   }
-  if (tries_all || data.targets.is_skewed) {
-    kinds.push_back(CandidateKind::kSmooth);
+  if (plain.inputs != data.inputs) {
+    rules.push_back(make_candidate(kShallow, data, options));
   }
-  if (compares_crosses(data)) {
-    kinds.push_back(CandidateKind::kCrossed);
-  } else if (data.cross_inputs > data.single_inputs) {
-    // Statistics are noisy, and distract a network from an interaction that it can learn exactly.
-    kinds.push_back(CandidateKind::kUncrossed);
-  }
-  if (has(ml::InputEncoding::kBag)) {
-    kinds.push_back(CandidateKind::kShallow);
-  }
-  if (is_accurate && !is_large(data)) {
-    kinds.insert(kinds.end(), {CandidateKind::kSparse, CandidateKind::kDeep});
-  }
-  return kinds;
+  return rules;
 }
 
 /// Compares the candidates on a few folds, and then trains the useful ones on all. Costly
 /// candidates get fewer folds.
-ml::Portfolio small_table_portfolio(const DataShape& data,
-                                    const TrainingOptions& options,
-                                    std::vector<ml::TrainingConfig>& rules) {
+ml::Portfolio small_table_portfolio(const DataShape& data, std::vector<ml::TrainingConfig>& rules) {
   constexpr double kWorkOfCostlyFit = 2e11;
   constexpr std::uint32_t kEmbeddingRowsToGrowMax = 8192;
-  const bool adapts = rules.size() > 1 && options.effort == Effort::kAuto;
   std::uint32_t pilot_folds = data.rows < 10'000 ? 4 : 2;
 
-  if (adapts && ml::fit_work(rules.front(), data.rows) > kWorkOfCostlyFit) {
+  if (rules.size() > 1 && ml::fit_work(rules.front(), data.rows) > kWorkOfCostlyFit) {
     pilot_folds = 1;
     for (ml::TrainingConfig& rule : rules) {
       rule.members = std::min(rule.members, 5U);
@@ -92,9 +83,9 @@ ml::Portfolio large_table_portfolio(const DataShape& data,
                                     std::vector<ml::TrainingConfig>& rules) {
   constexpr std::uint32_t kFolds = 16;
   const std::uint32_t usual = training_shard_count(data, options) > 1 ? 1 : 2;
-  const std::uint32_t members = options.given.contains("members")     ? options.rule.members
-                                : options.effort == Effort::kAccurate ? 4 * usual
-                                                                      : usual;
+  const std::uint32_t members = options.given.contains("members") ? options.rule.members
+                                : options.is_thorough()           ? 4 * usual
+                                                                  : usual;
   for (ml::TrainingConfig& rule : rules) {
     rule.members = std::min(std::max(members, kFolds), data.folds_max);
   }
@@ -227,24 +218,16 @@ ml::OutputTransform default_output(const DataShape& data, const TrainingOptions&
 }
 
 EnsembleRecipe ensemble_recipe(const DataShape& data, const TrainingOptions& options) {
-  const std::vector<CandidateKind> kinds = candidate_kinds(data, options);
-  const bool compares = kinds.size() > 1;
-  // Text that is only noise, such as names, is easily overfitted, so some candidates ignore text.
-  DataShape without_text = data;
-  recode_fields(without_text.inputs, ml::InputEncoding::kBag, ml::InputEncoding::kIgnored);
-  std::vector<ml::TrainingConfig> rules;
-  for (const CandidateKind kind : kinds) {
-    const bool reads_text =
-        !compares || kind == CandidateKind::kShallow || kind == CandidateKind::kSelective;
-    rules.push_back(make_candidate(kind, reads_text ? data : without_text, options));
-  }
+  std::vector<ml::TrainingConfig> rules = listed_networks(data, options);
   check_network_size(rules.front());
 
   ml::Portfolio portfolio = is_large(data) ? large_table_portfolio(data, options, rules)
-                                           : small_table_portfolio(data, options, rules);
+                                           : small_table_portfolio(data, rules);
   portfolio.is_temporal = !options.columns.time.empty();
-  portfolio.search = options.rule.search;
   portfolio.candidates = choose_learners(data, options, rules.front().members, rules);
+  const std::vector<ml::LearnerPtr> further = further_learners(data, options, rules.front());
+  portfolio.candidates.append_range(further);
+  portfolio.further = static_cast<std::uint32_t>(further.size());
   return {std::move(portfolio), std::move(rules), training_shard_count(data, options)};
 }
 
@@ -252,7 +235,7 @@ std::size_t training_shard_count(const DataShape& data, const TrainingOptions& o
   constexpr std::size_t kWholeFitRowsMax = 2'000'000;
   constexpr std::size_t kWholeFitBytesMax = std::size_t{256} << 20U;
   const std::size_t bytes = data.rows * data.features * sizeof(float);
-  const bool has_columns = !data.inputs.empty() && !has_only_text(data);
+  const bool has_columns = has_table_columns(data);
   if (options.strategy == Strategy::kAuto
           ? data.rows <= (has_columns ? kRowsOfLargeTable : kWholeFitRowsMax) &&
                 bytes <= kWholeFitBytesMax

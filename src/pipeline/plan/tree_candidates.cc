@@ -87,23 +87,6 @@ ml::TreeConfig sharded_trees(ml::TreeConfig config, bool is_accurate) {
   return config;
 }
 
-/// Suits noisy labels, codes and unordered categories.
-ml::TreeConfig shallow_trees(const DataShape& data, ml::TreeConfig config) {
-  for (std::size_t n = 0; n < data.inputs.fields.size(); ++n) {
-    if (const ml::InputField& field = data.inputs.fields[n];
-        field.encoding == InputEncoding::kOneHot) {
-      config.inputs.fields[n].encoding = InputEncoding::kOneHot;
-    }
-  }
-  config.inputs.cross_inputs = data.single_inputs;
-  config.coarse_inputs = time_inputs(data, config.inputs);
-  set_rounds(config, config.rounds / 2);
-  config.depth = 4;
-  config.column_fraction = 0.25;
-  config.bins = 63;
-  return config;
-}
-
 }  // namespace
 
 bool are_trees_affordable(const DataShape& data) {
@@ -113,17 +96,38 @@ bool are_trees_affordable(const DataShape& data) {
   return trees * (data.columns + kOverheadInColumns) <= kColumnsPerRoundMax;
 }
 
+ml::TreeConfig make_trees(const TreeRecipe& recipe,
+                          const DataShape& data,
+                          const TrainingOptions& options,
+                          std::uint32_t folds) {
+  ml::TreeConfig config = standard_trees(data, options, folds);
+  for (std::size_t n = 0; n < data.inputs.fields.size() && recipe.is_one_hot; ++n) {
+    if (data.inputs.fields[n].encoding == InputEncoding::kOneHot) {
+      config.inputs.fields[n].encoding = InputEncoding::kOneHot;
+    }
+  }
+  // Trees have no other view of a large vocabulary.
+  config.inputs.cross_inputs =
+      std::max(data.category_inputs, cross_inputs_for(recipe.statistics, data));
+  config.coarse_inputs = time_inputs(data, config.inputs);
+  set_rounds(config, static_cast<std::uint32_t>(config.rounds * recipe.rounds_factor));
+  config.depth = recipe.depth;
+  config.column_fraction = recipe.column_fraction;
+  config.row_fraction = recipe.row_fraction;
+  config.min_child_weight = recipe.min_child_weight;
+  config.l2 = recipe.l2;
+  config.bins = recipe.bins;
+  config.nodes_max /= 2;  // Leaves room in the model for many candidates.
+  return config;
+}
+
 std::vector<ml::TreeConfig> tree_candidates(const DataShape& data,
                                             const TrainingOptions& options,
                                             std::uint32_t folds) {
-  const bool is_accurate = options.effort == Effort::kAccurate;
+  const bool is_accurate = options.is_thorough();
   std::vector configs = {standard_trees(data, options, folds)};
   if (ml::TreeConfig& config = configs.front(); training_shard_count(data, options) > 1) {
     config = sharded_trees(config, is_accurate);
-  } else if (is_accurate && data.outputs <= ml::kCrossLabelsMax) {  // Otherwise trees are slow.
-    set_rounds(config, 2 * config.rounds);
-    config.rows_max = std::max(config.rows_max, 100'000U);
-    configs.push_back(shallow_trees(data, config));
   }
   if (compares_crosses(data)) {
     configs.emplace_back(ml::TreeConfig(configs.front())).inputs.cross_inputs = data.cross_inputs;

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "ml/learners/trees/tree_config.h"
+#include "pipeline/plan/ladder.h"
 #include "pipeline/plan/recipe.h"
 
 namespace gradmill::pipeline {
@@ -16,5 +17,11 @@ namespace gradmill::pipeline {
 [[nodiscard]] std::vector<ml::TreeConfig> tree_candidates(const DataShape& data,
                                                           const TrainingOptions& options,
                                                           std::uint32_t folds);
+
+/// Returns further trees for a table whose fits do not run in rounds.
+[[nodiscard]] ml::TreeConfig make_trees(const TreeRecipe& recipe,
+                                        const DataShape& data,
+                                        const TrainingOptions& options,
+                                        std::uint32_t folds);
 
 }  // namespace gradmill::pipeline

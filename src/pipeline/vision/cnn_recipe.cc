@@ -103,9 +103,9 @@ void choose_cnn_schedule(ml::CnnConfig& config,
     const std::size_t epochs = config.is_pretrained()
                                    ? std::clamp<std::size_t>(10'000 / rows, 5, 10)
                                    : std::clamp<std::size_t>(100'000 / rows, 5, 40);
-    config.epochs = static_cast<std::uint32_t>(options.effort == Effort::kFast       ? epochs / 2
-                                               : options.effort == Effort::kAccurate ? 3 * epochs
-                                                                                     : epochs);
+    config.epochs = static_cast<std::uint32_t>(options.effort == Effort::kFast ? epochs / 2
+                                               : options.is_thorough()         ? 3 * epochs
+                                                                               : epochs);
   }
   if (!options.values.contains("learning_rate")) {
     // Averaging acts like a larger batch; this is Adam's rule for that (Malladi et al. 2022).

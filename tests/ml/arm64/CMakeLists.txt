@@ -36,6 +36,7 @@ add_subdirectory("${PROJECT_SOURCE_DIR}/src/ml" ml)
 add_executable(kernel_test ../compact_test.cc ../exact_math_test.cc ../flush_subnormals_test.cc
                ../known_checksums_test.cc ../lanes_test.cc ../sparse_tiles_test.cc ../trees_test.cc)
 target_include_directories(kernel_test PRIVATE "${PROJECT_SOURCE_DIR}/tests")
+target_compile_definitions(kernel_test PRIVATE GRADMILL_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 target_compile_options(kernel_test PRIVATE -O1 -fstack-reuse=none)  # See src/ml/CMakeLists.txt.
 target_link_libraries(kernel_test PRIVATE gradmill_ml gradmill_openmp gradmill_warnings GTest::gtest_main)
 target_link_options(kernel_test PRIVATE LINKER:--allow-shlib-undefined)

@@ -43,6 +43,10 @@ void vary_member(ml::TrainingConfig& config, std::uint32_t n, const table::Encod
   config.inputs.statistics = 3;
   for (ml::InputField& field : config.inputs.fields) {
     field.encoding = field.vocabulary > 0 ? kEncodings.at(n) : field.encoding;
+    if (field.encoding == InputEncoding::kNumber && n > 0) {
+      field = {InputEncoding::kPeriodic};
+      config.inputs.periodic_width = 1 + n;
+    }
   }
   config.topology.units = {config.inputs.dense_inputs(), 8 + n, config.topology.outputs()};
 }

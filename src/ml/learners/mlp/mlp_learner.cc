@@ -5,9 +5,9 @@
 #include "ml/config_check.h"
 #include "ml/config_fields.h"
 #include "ml/ensemble/resumable_fit.h"
+#include "ml/learners/mlp/growth.h"
 #include "ml/learners/mlp/mlp_member.h"
 #include "ml/learners/mlp/mlp_rounds.h"
-#include "ml/learners/mlp/search.h"
 #include "ml/parameter_bytes.h"
 #include "ml/samples.h"
 #include "ml/training/server_optimizer.h"
@@ -60,6 +60,7 @@ nlohmann::ordered_json MlpLearner::summary() const {
           {"learning_rate", config_.learning_rate},
           {"dropout", config_.dropout},
           {"weight_decay", config_.weight_decay},
+          {"frequency", config_.inputs.periodic_fields() > 0 ? config_.frequency_max : 0},
           {"link", kLinkNames.at(static_cast<std::size_t>(config_.output.link))}};
 }
 
@@ -132,25 +133,10 @@ LearnerPtr MlpLearner::larger(Growth growth) const {
                                                                       : widened_config(config_));
 }
 
-LearnerPtr MlpLearner::variation(std::uint32_t number, std::span<const LearnerPtr> listed) const {
-  if (config_.activation == Activation::kMlPy) {  // It allows only one depth.
-    return nullptr;
-  }
-  std::vector<const TrainingConfig*> networks;
-  for (const LearnerPtr& candidate : listed) {
-    if (const auto* const network = dynamic_cast<const MlpLearner*>(candidate.get())) {
-      networks.push_back(&network->config_);
-    }
-  }
-  return std::make_shared<const MlpLearner>(varied_config(config_, networks, number));
-}
-
 Portfolio mlp_portfolio(std::span<const TrainingConfig> configs) {
-  Portfolio portfolio = {.search = configs.front().search};
+  Portfolio portfolio;
   for (TrainingConfig config : configs) {
     check_config(config);
-    config.seed = configs.front().seed;
-    config.search = 0;
     portfolio.candidates.push_back(std::make_shared<const MlpLearner>(std::move(config)));
   }
   return portfolio;

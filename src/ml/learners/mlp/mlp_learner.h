@@ -41,8 +41,6 @@ class MlpLearner final : public Learner {
   [[nodiscard]] bool underfits(std::span<const FitRecord* const> fits,
                                Growth growth) const override;
   [[nodiscard]] LearnerPtr larger(Growth growth) const override;
-  [[nodiscard]] LearnerPtr variation(std::uint32_t number,
-                                     std::span<const LearnerPtr> listed) const override;
 
  private:
   TrainingConfig config_;

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "ml/activation_name.h"
+#include "ml/inputs/periodic_embedding.h"
 #include "ml/member_settings.h"
 
 namespace gradmill::ml {
@@ -15,6 +16,7 @@ namespace {
 
 constexpr const char* kEmbeddingTensor = "embedding";
 constexpr const char* kStatisticsTensor = "statistics";
+constexpr const char* kPeriodicPrefix = "periodic.";
 
 std::string layer_tensor_name(std::size_t layer, const char* part) {
   return fmt::format("layers.{}.{}", layer, part);
@@ -22,7 +24,7 @@ std::string layer_tensor_name(std::size_t layer, const char* part) {
 
 /// Returns the number of layers that a network with the tensor `name` has at least.
 std::size_t layers_implied_by(const std::string& name) {
-  if (name == kEmbeddingTensor || name == kStatisticsTensor) {
+  if (name == kEmbeddingTensor || name == kStatisticsTensor || name.starts_with(kPeriodicPrefix)) {
     return 0;
   }
   for (std::size_t n = 0; n < kLayersMax; ++n) {
@@ -62,6 +64,12 @@ std::vector<Tensor> network_tensors(const MemberSpec& spec, Precision precision)
   for (std::size_t n = 0; n < spec.topology.layers(); ++n) {
     all.push_back({layer_tensor_name(n, "weight"), type, {units[n + 1], units[n]}});
     all.push_back({layer_tensor_name(n, "bias"), type, {units[n + 1]}});
+  }
+  if (const std::uint32_t numbers = spec.inputs.periodic_fields(); numbers > 0) {
+    const std::string prefix = kPeriodicPrefix;
+    all.push_back({prefix + "frequency", type, {numbers, kFrequencies}});
+    all.push_back({prefix + "phase", type, {numbers, kFrequencies}});
+    all.push_back({prefix + "weight", type, {numbers, spec.inputs.periodic_width, kFrequencies}});
   }
   if (const std::uint32_t rows = spec.inputs.embedding_rows(); rows > 0) {
     all.push_back({kEmbeddingTensor, type, {rows, units[1]}});

@@ -8,8 +8,8 @@
 #include "ml/ensemble/fit_start.h"
 #include "ml/ensemble/member.h"
 #include "ml/ensemble/resumable_fit.h"
+#include "ml/learners/mlp/growth.h"
 #include "ml/learners/mlp/round_slices.h"
-#include "ml/learners/mlp/search.h"
 #include "ml/learners/mlp/shard_round.h"
 #include "ml/numerics/flush_subnormals.h"
 #include "ml/threads/parallel.h"
@@ -121,7 +121,7 @@ class RoundMerge {
     }
     std::vector<T> flat = seeded_parameters<T>(
         member_rule(rule_, message_.spec.fold % rule_.members), message_.relevance);
-    const std::size_t layers = parameter_count(rule_.topology);
+    const std::size_t layers = member_spec(rule_).dense_size();
     const std::size_t units = rule_.topology.units[1];
     const SliceBounds bounds(rule_, slice_);
     const T* const rows = flat.data() + layers;
@@ -264,7 +264,7 @@ class RoundMerge {
       append_shard_rows(answer_of(shard).held_out, shard, answers_.size(), record.held_out);
     }
     const std::string parameters = bytes_from<T>(flat_parameters(rule_, message_));
-    record.parameters = record.spec.keeps_member ? std::string_view(parameters) : "";
+    record.parameters = parameters;
     next_.result = {.delta = encode_fit_record(record),
                     .epochs = outer_.kept_epoch,
                     .loss = outer_.best.best_loss};
@@ -281,7 +281,7 @@ class RoundMerge {
 };
 
 std::uint64_t typical_answer_bytes(const TrainingConfig& rule) {
-  return 3 * parameter_count(rule.topology) + member_spec(rule).embedding_size();
+  return 3 * member_spec(rule).dense_size() + member_spec(rule).embedding_size();
 }
 
 template <class T>

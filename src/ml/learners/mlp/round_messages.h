@@ -47,7 +47,6 @@ struct RoundMessage {
   auto fields() {
     return std::tuple_cat(std::tie(spec.candidate,
                                    spec.fold,
-                                   spec.keeps_member,
                                    schedule,
                                    metric,
                                    round,

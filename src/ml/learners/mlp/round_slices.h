@@ -15,7 +15,7 @@ class SliceBounds {
  public:
   SliceBounds(const TrainingConfig& rule, Slice slice)
       : units_(rule.topology.units[1]),
-        blocks_(part((parameter_count(rule.topology) + kLayerBlockWidth - 1) / kLayerBlockWidth,
+        blocks_(part((member_spec(rule).dense_size() + kLayerBlockWidth - 1) / kLayerBlockWidth,
                      slice)),
         rows_(part(rule.inputs.embedding_rows(), slice)) {}
 

@@ -65,7 +65,7 @@ class ShardRound {
 
   /// Returns the parameters that the round starts from.
   std::vector<T> resume() {
-    require_input(message_.layers.size() == parameter_count(rule_.topology) &&
+    require_input(message_.layers.size() == member_spec(rule_).dense_size() &&
                       message_.accumulators.size() == rule_.inputs.embedding_rows(),
                   kMalformedRound);
     const RoundOptimizerState<T>& optimizer = message_.optimizer;

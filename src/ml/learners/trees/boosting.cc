@@ -219,7 +219,7 @@ class Boosting {
     model_.forest.truncate(best_.nodes);
     model_.check(config_.problem, config_.inputs);  // A checkpoint may have chosen that size.
     held_out_.predict(model_);
-    const std::string parameters = spec_.keeps_member ? model_.encode() : "";
+    const std::string parameters = model_.encode();
     result.delta = encode_fit_record({spec_, best_.round, held_out_predictions(), parameters});
     return result;
   }

@@ -42,7 +42,8 @@ void expand_tree_field(const InputLayout& layout,
 
 void check_tree_layout(const InputLayout& layout, std::uint32_t row_width) {
   const auto is_for_networks = [](const InputField& field) {
-    return field.has_embeddings() || !field.edges.empty();
+    return field.has_embeddings() || !field.edges.empty() ||
+           field.encoding == InputEncoding::kPeriodic;
   };
   require_input(layout.row_width() == row_width && layout.dense_inputs() > 0 &&
                     std::ranges::none_of(layout.fields, is_for_networks),

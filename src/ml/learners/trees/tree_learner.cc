@@ -11,7 +11,6 @@
 #include "ml/learners/trees/tree_member.h"
 #include "ml/learners/trees/tree_messages.h"
 #include "ml/learners/trees/tree_rounds.h"
-#include "ml/numerics/random_draws.h"
 #include "ml/samples.h"
 
 namespace gradmill::ml {
@@ -173,18 +172,6 @@ MemberPtr TreeLearner::member(std::string_view parameters, double inverse_temper
   }
   return std::make_shared<const TreeMember>(
       TreeMember::Spec{config_.inputs, config_.output, config_.depth}, std::move(fitted));
-}
-
-LearnerPtr TreeLearner::variation(std::uint32_t number,
-                                  std::span<const LearnerPtr> /*listed*/) const {
-  SplitMix64 random(SplitMix64(number).next());
-  TreeConfig varied = config_;
-  varied.depth = draw_one_of(random, {3U, 4U, 5U, 6U, 8U, 10U});
-  varied.row_fraction = draw_one_of(random, {0.5, 0.8, 1.0});
-  varied.column_fraction = draw_log_uniform(random, 0.1, 1);
-  varied.min_child_weight = draw_log_uniform(random, 0.03, 10);
-  varied.l2 = draw_log_uniform(random, 0.1, 20);
-  return std::make_shared<const TreeLearner>(std::move(varied));
 }
 
 }  // namespace gradmill::ml

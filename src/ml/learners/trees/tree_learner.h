@@ -33,8 +33,6 @@ class TreeLearner final : public Learner {
   [[nodiscard]] bool accepts(std::string_view parameters) const override;
   [[nodiscard]] MemberPtr member(std::string_view parameters,
                                  double inverse_temperature) const override;
-  [[nodiscard]] LearnerPtr variation(std::uint32_t number,
-                                     std::span<const LearnerPtr> listed) const override;
 
  private:
   TreeConfig config_;

@@ -46,7 +46,6 @@ struct TreeMessage {
   auto fields() {
     return std::tie(spec.candidate,
                     spec.fold,
-                    spec.keeps_member,
                     metric,
                     shards,
                     round,

@@ -207,9 +207,7 @@ class TreeMerge {
           std::move(answers_[shard].held_out), shard, answers_.size(), record.held_out);
     }
     const std::string parameters =
-        record.spec.keeps_member
-            ? TreeParameters{message_.bias, {}, std::exchange(message_.forest, {})}.encode()
-            : "";
+        TreeParameters{message_.bias, {}, std::exchange(message_.forest, {})}.encode();
     record.parameters = parameters;
     next_.result = {.delta = encode_fit_record(record),
                     .epochs = record.best_epoch,
