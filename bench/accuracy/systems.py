@@ -22,13 +22,15 @@ from sklearn.model_selection import train_test_split
 from sklearn.pipeline import make_pipeline, make_union
 from threadpoolctl import threadpool_limits
 
+from bench.common import h2o_automl
 from bench.common.processes import ROOT, run
 
 PRESETS = {"default": [], "fast": ["--preset", "fast"], "accurate": ["--preset", "accurate"], "best": ["--preset", "best"]}
-GRADMILL_OPTIONS = PRESETS | {f"baseline-{name}": PRESETS[name] for name in ("default", "fast")}
+GRADMILL_OPTIONS = PRESETS | {"mlp": ["--learners", "mlp"]} | {f"baseline-{name}": PRESETS[name] for name in ("default", "fast")}
 AUTOGLUON_PYTHON = str(ROOT / "build" / "autogluon" / "bin" / "python")
 BOOSTERS = ["catboost-defaults", "catboost", "xgboost", "lightgbm"]
 TFIDF_MODELS = ["tfidf-words", "tfidf-ngrams"]
+H2O_SECONDS = 60
 TREES_MAX = 5000
 PATIENCE = 50
 TIMEOUT_SECONDS = 4 * 3600
@@ -41,7 +43,7 @@ class Table:
     name: str
     splits: list[Path]
     label: str
-    metric: str  # "log_loss", "rmse", "error" or "balanced_accuracy"
+    metric: str  # "log_loss", "rmse", "auc_error" (1 - AUC), "error" or "balanced_accuracy"
     reference: float | None = None  # A recorded value of the metric to compare with.
     collection: str = ""  # The name of the directory whose index.tsv lists the table.
     recorded: dict[str, float] = field(default_factory=dict)  # Further losses from index.tsv, by system.
@@ -62,6 +64,8 @@ def _score(metric: str, truth: Any, predicted: Any, classes: Any) -> float:
     if metric == "rmse":
         return float(metrics.root_mean_squared_error(truth, predicted))
     is_true = np.asarray(truth)[:, np.newaxis] == np.asarray(classes)
+    if metric == "auc_error":
+        return float(1 - metrics.roc_auc_score(is_true[:, 0], predicted[:, 0]))
     if metric == "error":
         return float(1 - is_true[np.arange(len(truth)), predicted.argmax(axis=1)].mean())
     return float(-np.log((predicted * is_true).sum(axis=1).clip(1e-15)).mean())
@@ -163,6 +167,14 @@ def _fit_tfidf(system: str, texts: pd.Series, y: Any) -> Any:
     return make_pipeline(make_union(*features), LogisticRegression(C=30, max_iter=200)).fit(texts, y)
 
 
+def _h2o(metric: str, X: pd.DataFrame, y: Any, rows: int) -> dict[str, float]:
+    """Its limit is on wall time, which equals its CPU time if it has a core to itself."""
+    seconds, predicted = h2o_automl.fit_predict(X[:rows], pd.Series(y[:rows]), X[rows:], metric == "rmse", H2O_SECONDS)
+    if predicted is None:
+        raise TimeoutError(f"H2O-3 finished no model in {H2O_SECONDS} s")
+    return {"loss": _score(metric, y[rows:], predicted.to_numpy(), predicted.columns.astype(int)), "cpu_seconds": seconds}
+
+
 def _peer(system: str, table: Table, split: Path, seed: int) -> dict[str, float]:
     parts = [pd.read_csv(_file(split, part), na_values=" ", low_memory=False) for part in ("train", "test")]
     rows = len(parts[0])
@@ -170,6 +182,8 @@ def _peer(system: str, table: Table, split: Path, seed: int) -> dict[str, float]
     is_regression = table.metric == "rmse"
     y = frame.pop(table.label).to_numpy() if is_regression else pd.factorize(frame.pop(table.label))[0]
     X = frame["text"] if system in TFIDF_MODELS else _tree_features(frame, rows)
+    if system == "h2o":
+        return _h2o(table.metric, X, y, rows)
     with threadpool_limits(1):
         before = time.process_time()
         model = (_fit_tfidf(system, X[:rows], y[:rows]) if system in TFIDF_MODELS

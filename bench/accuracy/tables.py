@@ -1,4 +1,4 @@
-"""Compares the test loss and CPU time of `gradmill train` with gradient boosting and AutoGluon.
+"""Compares the test loss and CPU time of `gradmill train` with gradient boosting, H2O-3, AutoGluon and TabArena's records.
 
 Each result is saved at once and replaces an earlier one for the same table, system and seed. The
 report covers all saved results; without a data directory, only the report is regenerated.
@@ -22,12 +22,15 @@ from bench.accuracy.systems import BOOSTERS, GRADMILL_OPTIONS, TFIDF_MODELS, Tab
 from bench.common.processes import BIN, RESULTS, ROOT
 
 # The systems that each suite runs by default, and those that it runs only if --systems names them.
-SYSTEMS = {"mixed": [*GRADMILL_OPTIONS, *BOOSTERS], "large": ["fast", "baseline-fast", "baseline-default"],
+SYSTEMS = {"mixed": [*GRADMILL_OPTIONS, *BOOSTERS, "h2o"], "large": ["fast", "baseline-fast", "baseline-default"],
            "balanced": ["default", "baseline-default"], "text": ["default", *TFIDF_MODELS], "small": ["default"]}
 OPTIONAL = dict.fromkeys(SYSTEMS, [*GRADMILL_OPTIONS]) | {"mixed": ["autogluon"]}
 # The column of index.tsv that holds the loss of each recorded system.
 RECORDED = {"recorded-autogluon": "autogluon", "recorded-catboost": "catboost", "recorded-0.2": "gradmill_0.2"}
-KEY = ["suite", "table", "system", "seed"]
+# The same for an index of TabArena's tasks, which is recognised by its column `metric`.
+TABARENA = {"tabarena-autogluon": "autogluon_best", "tabarena-realmlp": "realmlp_tuned", "tabarena-tabm": "tabm",
+            "tabarena-catboost": "catboost"}
+KEY = ["suite", "collection", "table", "system", "seed"]
 
 
 def parse_arguments() -> argparse.Namespace:
@@ -57,18 +60,21 @@ def parse_arguments() -> argparse.Namespace:
 
 
 def read_index(suite: str, directory: Path) -> list[Table]:
+    index = pd.read_csv(directory / "index.tsv", sep="\t", na_values="-")
+    recorded = TABARENA if "metric" in index else RECORDED
     return [Table(suite, row["name"], [directory / row["name"]], row["label"],
-                  "rmse" if row["task"] == "regression" else "log_loss", row.get("xgboost"), directory.resolve().name,
-                  {system: row[column] for system, column in RECORDED.items() if pd.notna(row.get(column))})
-            for row in pd.read_csv(directory / "index.tsv", sep="\t", na_values="-").to_dict("records")]
+                  "rmse" if row["task"] == "regression" else "auc_error" if row.get("metric") == "auc" else "log_loss",
+                  row.get("xgboost"), directory.resolve().name,
+                  {system: row[column] for system, column in recorded.items() if pd.notna(row.get(column))})
+            for row in index.to_dict("records")]
 
 
 def find_tables(options: argparse.Namespace) -> list[Table]:
     tables = [table for directory in options.directories for table in read_index("mixed", directory)]
     if options.large:
         tables += read_index("large", options.large)
-    if len({table.name for table in tables}) < len(tables):
-        sys.exit("two tables have the same name; rename one, because results are saved by name")
+    if len({(table.collection, table.name) for table in tables}) < len(tables):
+        sys.exit("two directories have the same name; rename one, because results are saved by name")
     tables += [replace(table, suite="balanced", metric="balanced_accuracy", reference=None, recorded={})
                for table in tables if table.name in options.balanced]
     if options.text:
@@ -87,7 +93,7 @@ def locked(path: Path) -> Iterator[list[dict[str, Any]]]:
     """Yields the saved results while holding a lock, which lets concurrent runs share the files."""
     with path.open("a") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
-        yield pd.read_csv(path).to_dict("records") if path.stat().st_size else []
+        yield pd.read_csv(path).fillna({"collection": ""}).to_dict("records") if path.stat().st_size else []
 
 
 def save(row: dict[str, Any], path: Path) -> None:
@@ -105,7 +111,7 @@ def pending(options: argparse.Namespace, table: Table, path: Path) -> Iterator[t
         program = options.baseline if system.startswith("baseline-") else options.program
         if program and system in SYSTEMS[table.suite] + OPTIONAL[table.suite]:
             for seed in options.seeds:
-                earlier = versions.get((table.suite, table.name, system, seed))
+                earlier = versions.get((table.suite, table.collection, table.name, system, seed))
                 if not earlier or earlier != version(system, program):
                     yield system, program, seed
 

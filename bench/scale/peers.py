@@ -1,16 +1,12 @@
 """LightGBM, H2O-3 and Polars on one thread. The first two are imported on demand, because the tests run without them."""
-import contextlib
-import io
-import socket
-import tempfile
 import time
-from pathlib import Path
 from typing import Optional
 
 import numpy as np
 import pandas as pd
 import polars
 
+from bench.common.h2o_automl import fit_predict
 from bench.scale import tables
 
 
@@ -66,36 +62,12 @@ def lightgbm(table: tables.Table) -> dict[str, float]:
 def h2o_automl(table: tables.Table, seconds: float) -> dict[str, Optional[float]]:
     """Runs AutoML with a time limit, which excludes reading and predicting. The loss is None if no model is ready in time.
     `seconds` in the result is the time that it really took."""
-    import h2o
-    from h2o.automl import H2OAutoML
-
-    features, labels, test = _features(table)
-    with tempfile.TemporaryDirectory() as directory, contextlib.redirect_stdout(io.StringIO()):
-        def upload(frame: pd.DataFrame, name: str) -> h2o.H2OFrame:
-            types = {key: "numeric" if pd.api.types.is_numeric_dtype(column) else "enum" for key, column in frame.items()}
-            frame.to_csv(Path(directory, name), index=False)
-            return h2o.import_file(str(Path(directory, name)), header=1, col_types=types)
-
-        with socket.socket() as probe:  # On the usual port, the client may find the previous server as it shuts down.
-            probe.bind(("127.0.0.1", 0))
-            port = probe.getsockname()[1]
-        h2o.init(port=port, nthreads=1, max_mem_size="12G", ice_root=directory, bind_to_localhost=True, verbose=False,
-                 jvm_custom_args=["-XX:ActiveProcessorCount=1"])
-        try:
-            h2o.no_progress()
-            search = H2OAutoML(max_runtime_secs=round(seconds), sort_metric="RMSE" if table.is_regression else "logloss", seed=1)
-            training = upload(features.assign(y=labels), "train.csv")
-            start = time.monotonic()
-            search.train(y="y", training_frame=training)
-            taken = time.monotonic() - start
-            if search.leader is None:
-                return {"seconds": taken, "loss": None}
-            values = search.leader.predict(upload(test, "test.csv")).as_data_frame().to_numpy()
-            if table.is_regression:
-                return {"seconds": taken, "loss": _loss(table, values[:, 0], None)}
-            return {"seconds": taken, "loss": _loss(table, values[:, 1:].astype(float), pd.Index(training["y"].levels()[0]))}
-        finally:
-            h2o.cluster().shutdown()
+    seconds, predicted = fit_predict(*_features(table), table.is_regression, seconds)
+    if predicted is None:
+        return {"seconds": seconds, "loss": None}
+    values = predicted.to_numpy()
+    return {"seconds": seconds,
+            "loss": _loss(table, values[:, 0], None) if table.is_regression else _loss(table, values, predicted.columns)}
 
 
 def encode(table: tables.Table) -> float:

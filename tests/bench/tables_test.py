@@ -38,6 +38,18 @@ class TablesTest(unittest.TestCase):
         self.assertIn("| AutoGluon | 0.500 | 0.500 | 8.000 | 0 of 1 |", report)
         self.assertNotIn("\n| AutoGluon (recorded)", report)
 
+    def test_tasks_of_tabarena_have_its_metric_and_records_and_may_share_a_name_with_other_tables(self):
+        with tempfile.TemporaryDirectory() as scratch:
+            directory = Path(scratch, "tabarena")
+            directory.mkdir()
+            (directory / "index.tsv").write_text("name\tlabel\ttask\tmetric\tcatboost\nhouses\ty\tbinary\tauc\t0.3\n")
+            (task,) = tables.read_index("mixed", directory)
+        self.assertEqual((task.metric, task.recorded), ("auc_error", {"tabarena-catboost": 0.3}))
+        report = page.report(pd.DataFrame([TABLE.result("default", 1, loss=2, cpu_seconds=1, version="1"),
+                                           task.result("default", 1, loss=0.2, cpu_seconds=1),
+                                           task.result("tabarena-catboost", 1, loss=0.3)]))
+        self.assertIn("| CatBoost, bagged (TabArena's record) | 1.500 |  | 1.500 |  | 1 of 1 |", report)
+
 
 if __name__ == "__main__":
     unittest.main()
