@@ -66,8 +66,9 @@ TYPED_TEST(SparseTilesTest, MasksLocateNonzerosByRowAndByColumn) {
     value = draw.below(4) == 0 ? TypeParam(-2) : TypeParam(-0.0);
   }
   const UnitPanels<const TypeParam> panels = {matrix.data(), 2 * kPanel, kPanel};
+  const LayerSize size = {.vectors = 4, .in = kUnits, .rows = kRows};
   Nonzeros nonzeros;
-  nonzeros.find(kernels().table<TypeParam>(), panels, kUnits, kRows);
+  nonzeros.find(kernels().table<TypeParam>(), panels, size);
   nonzeros.transpose();
   ASSERT_NE(nonzeros.row_masks(0), nullptr);
   for (std::size_t n = 0; n < matrix.size(); ++n) {
@@ -78,9 +79,28 @@ TYPED_TEST(SparseTilesTest, MasksLocateNonzerosByRowAndByColumn) {
     const Mask* const square = nonzeros.column_masks(unit / kPanel) + row / kMaskBits * kMaskBits;
     ASSERT_EQ(square[unit % kPanel] >> row % kMaskBits & 1U, expected) << n;
   }
-  std::fill_n(matrix.data(), matrix.size() / 2, TypeParam(1));
-  nonzeros.find(kernels().table<TypeParam>(), panels, kUnits, kRows);
+  std::fill_n(matrix.data(), matrix.size() * 3 / 4, TypeParam(1));
+  nonzeros.find(kernels().table<TypeParam>(), panels, size);
   EXPECT_EQ(nonzeros.row_masks(0), nullptr);
+}
+
+// The instruction sets choose differently between the two, and ReLU's derivative reads the sign.
+TYPED_TEST(SparseTilesTest, AgreeWithDenseProductsOnTheSignOfZero) {
+  constexpr std::size_t kUnits = kPanelUnits<TypeParam>;
+  const AlignedArray<TypeParam> zeros(kUnits * kUnits);
+  AlignedArray<TypeParam> bias(kUnits);
+  std::ranges::fill(bias.span(), TypeParam(-0.0));
+  const Mask none = 0;
+  for (const Mask* const nonzeros : {&none, static_cast<const Mask*>(nullptr)}) {
+    AlignedArray<TypeParam> sums(kUnits);
+    kernels().table<TypeParam>().unit_forward(KernelActivation::kIdentity,
+                                              {sums.data(), kUnits, kUnits},
+                                              {zeros.data(), kUnits, kUnits},
+                                              zeros.data(),
+                                              bias.data(),
+                                              {4, kUnits, 1, nonzeros});
+    EXPECT_FALSE(std::signbit(sums.data()[0]));
+  }
 }
 
 TYPED_TEST(SparseTilesTest, MatchDenseProducts) {

@@ -102,9 +102,8 @@ template <class T>
 void ForwardPass<T>::find_nonzeros(Nonzeros& nonzeros,
                                    const UnitPanels<const T>& matrix,
                                    const LayerSize& size) {
-  if (sparsity_.skips_zeros && size.in >= kPanelUnits<T> / 2 &&
-      size.vectors * kLanes<T> >= kPanelUnits<T>) {
-    nonzeros.find(table_, matrix, size.in, size.rows);
+  if (sparsity_.skips_zeros) {
+    nonzeros.find(table_, matrix, size);
   } else {
     nonzeros.mark_dense();
   }

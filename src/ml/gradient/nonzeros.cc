@@ -1,5 +1,7 @@
 #include "ml/gradient/nonzeros.h"
 
+#include <algorithm>
+
 #include "ml/numerics/aligned.h"
 #include "ml/numerics/flush_subnormals.h"
 
@@ -28,15 +30,18 @@ void transpose_bits(Mask* square) {
 template <class T>
 void Nonzeros::find(const KernelTable<T>& table,
                     const UnitPanels<const T>& matrix,
-                    std::size_t units,
-                    std::size_t rows) {
-  // A sparse multiply-add costs up to twice as much as a dense one, plus an overhead per row.
-  constexpr std::size_t kPercentMax = 40;
+                    const LayerSize& size) {
+  // A narrower product has too few accumulators to take less time per term.
+  const std::size_t width = std::min(size.vectors * kLanes<T>, kPanelUnits<T>);
+  if (size.in < kPanelUnits<T> / 2 || width < kPanelUnits<T> / 2) {
+    return mark_dense();
+  }
   const FlushSubnormals flush;  // The products also treat subnormals as zero.
-  panels_ = rounded_up(units, kPanelUnits<T>) / kPanelUnits<T>;
-  by_row_.resize(rows * panels_);
+  panels_ = rounded_up(size.in, kPanelUnits<T>) / kPanelUnits<T>;
+  by_row_.resize(size.rows * panels_);
+  const std::size_t count = table.find_nonzeros(by_row_.data(), matrix, size.in, size.rows);
   is_sparse_ =
-      100 * table.find_nonzeros(by_row_.data(), matrix, units, rows) <= kPercentMax * units * rows;
+      100 * count * kPanelUnits<T> <= table.sparse_percent_max * size.in * size.rows * width;
 }
 
 void Nonzeros::transpose() {
@@ -58,11 +63,9 @@ void Nonzeros::transpose() {
 
 template void Nonzeros::find(const KernelTable<float>&,
                              const UnitPanels<const float>&,
-                             std::size_t,
-                             std::size_t);
+                             const LayerSize&);
 template void Nonzeros::find(const KernelTable<double>&,
                              const UnitPanels<const double>&,
-                             std::size_t,
-                             std::size_t);
+                             const LayerSize&);
 
 }  // namespace gradmill::ml

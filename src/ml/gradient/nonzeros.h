@@ -11,14 +11,12 @@ namespace gradmill::ml {
 /// Bit masks that locate the non-zero elements of a [rows][units] matrix.
 ///
 /// The masks are available only if the matrix is sparse enough for a sparse product to be faster.
-/// That decision depends on the matrix alone, never on the machine. Concurrent reads are safe.
+/// Concurrent reads are safe.
 class Nonzeros {
  public:
+  /// Examines `matrix`, the left operand of a product of this size.
   template <class T>
-  void find(const KernelTable<T>& table,
-            const UnitPanels<const T>& matrix,
-            std::size_t units,
-            std::size_t rows);
+  void find(const KernelTable<T>& table, const UnitPanels<const T>& matrix, const LayerSize& size);
   void mark_dense() { is_sparse_ = false; }
   /// Builds bit masks of each matrix column's non-zero elements by transposing the row masks that
   /// find() computed. Must be called before column_masks().

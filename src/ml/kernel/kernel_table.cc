@@ -77,6 +77,7 @@ constexpr KernelTable<T> table_of() {
       .unit_softmax = unit_softmax<T>,
       .unit_largest_classes = unit_largest_classes<T>,
       .unit_most_probable = unit_most_probable<T>,
+      .sparse_percent_max = kSparsePercentMax,
       .find_nonzeros = find_nonzeros<T>,
       .prefix_sums = prefix_sums<T>,
       .sgd_step = sgd_step<T>,

@@ -235,6 +235,7 @@ struct KernelTable {
                              std::size_t rows);
 
   // Support for sparse products; see sparse_tiles.h.
+  std::size_t sparse_percent_max;
   std::size_t (*find_nonzeros)(Mask* masks,
                                const UnitPanels<const T>& matrix,
                                std::size_t units,

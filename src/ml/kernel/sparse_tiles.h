@@ -2,7 +2,8 @@
 //
 // After a few training steps, most ReLU activations and their deltas are zero. These products
 // perform the same fused multiply-adds in the same order as the dense products, but omit the zero
-// terms. For finite operands, results differ at most in the sign of a zero.
+// terms. Both kinds store -0 as +0, so their results are bit-identical for finite operands, and
+// each instruction set can choose the faster one. Other operands mean that training has diverged.
 #pragma once
 
 #include "ml/kernel/kernel_table.h"
@@ -11,6 +12,16 @@
 
 namespace gradmill::ml {
 inline namespace GRADMILL_ISA {
+
+/// The largest share of non-zero elements at which a sparse product of a whole panel is faster than
+/// a dense one. With AVX-512, a panel's four accumulators cannot hide the latency of an FMA.
+inline constexpr std::size_t kSparsePercentMax = kRegisterBytes == 64 ? 40 : 70;
+
+/// Returns `sum`, with +0 for -0.
+template <class T>
+[[gnu::always_inline]] inline Lanes<T> unsigned_zero(Lanes<T> sum) {
+  return sum + Lanes<T>::zero();
+}
 
 /// Returns a mask in which bit i is set if element i of `x` is non-zero. NaN counts as non-zero.
 template <class R>
@@ -111,7 +122,7 @@ template <std::size_t Vectors, class T>
     }
 #pragma GCC unroll 4
     for (std::size_t v = 0; v < Vectors; ++v) {
-      acc[v].store(c + v * V::kCount);
+      unsigned_zero(acc[v]).store(c + v * V::kCount);
     }
   }
 }

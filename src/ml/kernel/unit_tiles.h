@@ -118,7 +118,7 @@ template <std::size_t Rows, std::size_t Vectors, Walk walk, class T>
   for (std::size_t r = 0; r < Rows; ++r) {
 #pragma GCC unroll 4
     for (std::size_t v = 0; v < Vectors; ++v) {
-      acc[r][v].store(c + r * ldc + v * V::kCount);
+      unsigned_zero(acc[r][v]).store(c + r * ldc + v * V::kCount);
     }
   }
 }
