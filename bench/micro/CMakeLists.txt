@@ -1,7 +1,7 @@
 # Micro-benchmarks on Google Benchmark. scripts/bench --kernel builds and runs them.
 find_package(benchmark 1.7 REQUIRED)
-gradmill_benchmark(micro_bench fma_peak_bench.cc gradient_bench.cc main.cc prediction_bench.cc table_bench.cc
-                   training_bench.cc workloads.cc)
+gradmill_benchmark(micro_bench fma_peak_bench.cc gradient_bench.cc main.cc prediction_bench.cc recipe_bench.cc
+                   table_bench.cc training_bench.cc workloads.cc)
 # The peak is that of this machine, and needs its accumulators in registers.
 set_source_files_properties(fma_peak_bench.cc PROPERTIES COMPILE_OPTIONS "-O3;-march=native"
                             SKIP_UNITY_BUILD_INCLUSION ON)

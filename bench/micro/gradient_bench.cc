@@ -66,7 +66,7 @@ void measure_kernel(benchmark::State& state, GradientProblem& problem) {
   for (auto _ : state) {
     benchmark::DoNotOptimize(pass());
   }
-  count_passes(state, problem.rule.topology, problem.shard.rows);
+  count_passes(state, problem.rule, problem.shard.rows);
 }
 
 void tuned(benchmark::State& state) {
@@ -84,7 +84,7 @@ void reference(benchmark::State& state) {
   for (auto _ : state) {
     benchmark::DoNotOptimize(problem.reference_pass());
   }
-  count_passes(state, problem.rule.topology, problem.shard.rows);
+  count_passes(state, problem.rule, problem.shard.rows);
 }
 
 template <int MaxThreads>

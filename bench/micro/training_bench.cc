@@ -7,7 +7,6 @@
 
 #include <benchmark/benchmark.h>
 
-#include "base/check.h"
 #include "ml/kernel/kernels.h"
 #include "ml/threads/parallel.h"
 #include "ml/training/initial_parameters.h"
@@ -32,10 +31,9 @@ void train(benchmark::State& state,
   const ml::Samples samples = ml::prepare_samples(shard, rule);
   const std::string parameters = ml::initial_parameter_bytes(rule);
   const auto threads = static_cast<int>(state.range(0));
-  while (state.KeepRunningBatch(rule.epochs)) {
-    GRADMILL_CHECK(!ml::Trainer(threads).train(rule, samples, parameters, {}, {}).diverged);
-  }
-  count_passes(state, rule.topology, shard.rows);
+  measure_training(state, rule, shard.rows, threads, [&] {
+    return ml::Trainer(threads).train(rule, samples, parameters, {}, {});
+  });
   ml::choose_kernel(ml::KernelChoice::kGradmill);
 }
 

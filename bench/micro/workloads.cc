@@ -1,11 +1,24 @@
 #include "workloads.h"
 
+#include <chrono>
 #include <random>
 #include <utility>
 
+#include "base/check.h"
+#include "ml/kernel/kernel_table.h"
 #include "ml/letters.h"
 
 namespace gradmill::bench {
+namespace {
+
+/// Periodic embeddings add three products of their own, and one for the deltas of their outputs.
+double product_flop(const ml::TrainingConfig& rule) {
+  const double embedded = 1.0 * rule.inputs.periodic_fields() * rule.inputs.periodic_width;
+  return ml::pass_flop(rule.topology) +
+         2 * embedded * (3.0 * ml::kFrequencies + rule.topology.units[1]);
+}
+
+}  // namespace
 
 ml::Shard letters(const std::string& name) {
   return ml::read_letters(GRADMILL_SOURCE_DIR "/data/letters/" + name);
@@ -51,10 +64,28 @@ ml::TrainingConfig mini_batch(std::vector<std::uint32_t> units,
   return rule;
 }
 
-void count_passes(benchmark::State& state, const ml::Topology& topology, double rows) {
+void count_passes(benchmark::State& state, const ml::TrainingConfig& rule, double rows) {
   constexpr auto kRate = benchmark::Counter::kIsIterationInvariantRate;
   state.counters["rows"] = {rows, kRate};
-  state.counters["FLOP"] = {rows * ml::pass_flop(topology), kRate};
+  state.counters["FLOP"] = {rows * product_flop(rule), kRate};
+}
+
+void measure_training(benchmark::State& state,
+                      const ml::TrainingConfig& rule,
+                      std::uint32_t rows,
+                      int threads,
+                      const std::function<ml::TrainingResult()>& train) {
+  const double peak = threads * fma_peak();
+  const auto start = std::chrono::steady_clock::now();
+  while (state.KeepRunningBatch(state.max_iterations)) {
+    GRADMILL_CHECK(!train().diverged);
+  }
+  const std::chrono::duration<double> time = std::chrono::steady_clock::now() - start;
+  const double passes = 1.0 * rows * rule.epochs;
+  count_passes(state, rule, passes / static_cast<double>(state.max_iterations));
+  if (rule.precision == ml::Precision::kFloat) {
+    state.counters["of_peak"] = passes * product_flop(rule) / time.count() / peak;
+  }
 }
 
 }  // namespace gradmill::bench

@@ -2,12 +2,14 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
 #include <benchmark/benchmark.h>
 
 #include "ml/shard.h"
+#include "ml/training/training_result.h"
 #include "ml/training_config.h"
 
 namespace gradmill::bench {
@@ -28,6 +30,18 @@ namespace gradmill::bench {
 
 /// Sets the `rows` and `FLOP` rate counters for `rows` forward and backward passes per iteration.
 /// Only the matrix products are counted, as if they were dense.
-void count_passes(benchmark::State& state, const ml::Topology& topology, double rows);
+void count_passes(benchmark::State& state, const ml::TrainingConfig& rule, double rows);
+
+/// Returns the rate of fused multiply-adds on floats that one core can reach, in FLOP/s.
+[[nodiscard]] double fma_peak();
+
+/// Times one call of `train`, which must run all iterations, and sets the counters of
+/// count_passes(). For floats, `of_peak` is the share of fma_peak() on all threads. It can exceed
+/// 1, because products with zeros are skipped.
+void measure_training(benchmark::State& state,
+                      const ml::TrainingConfig& rule,
+                      std::uint32_t rows,
+                      int threads,
+                      const std::function<ml::TrainingResult()>& train);
 
 }  // namespace gradmill::bench
