@@ -129,6 +129,21 @@ TEST(LocalTraining, LearnsTheDayOfTheWeekFromDates) {
   EXPECT_EQ(metrics_on(model_of(job), month("06", 152)).at("error"), 0);
 }
 
+TEST(LocalTraining, PeriodicEmbeddingsLearnAFastWaveInWholeFitsAndInRounds) {
+  const std::string text = generate_csv("x,y", 1500, [](int n) {
+    const double x = n * 0.618034 - std::floor(n * 0.618034);
+    return std::to_string(x) + ',' + std::to_string(std::sin(100 * x));
+  });
+  for (const char* const strategy : {"ensemble", "rounds"}) {
+    const TrainingJob job =
+        job_of({text}, parse_training_options({{"preset", "fast"}, {"strategy", strategy}}));
+    ASSERT_EQ(first_candidate(job).inputs.periodic_fields(), 1U);
+    const formats::ModelFile model = model_of(job);
+    EXPECT_LT(metrics_on(model, text).at("rmse"), 0.4) << strategy;  // A constant has 0.71.
+    EXPECT_EQ(file_bytes(model), file_bytes(model_of(job, {.threads = 3}))) << strategy;
+  }
+}
+
 TEST(LocalTraining, WeightsImproveRecallOfARareClass) {
   // A quarter of the rows on the left are rare, and none on the right.
   const std::string text = generate_csv("side,w,kind", 320, [](int n) {

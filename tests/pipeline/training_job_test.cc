@@ -11,6 +11,7 @@
 
 #include "base/diagnostic_texts.h"
 #include "base/error.h"
+#include "ml/learners/trees/tree_learner.h"
 #include "model/formats/shard_blob.h"
 #include "model/signature.h"
 #include "pipeline/embed/head_training.h"
@@ -215,6 +216,25 @@ TEST(Recipe, EachPresetExtendsTheCandidatesOfTheOneBefore) {
     EXPECT_GT(settings.size(), before.size());
     EXPECT_TRUE(std::ranges::starts_with(settings, before));
     before = settings;
+  }
+}
+
+TEST(Recipe, AWideTableGetsShallowTreesOnce) {
+  std::string text;
+  for (int row = 0; row <= 100; ++row) {
+    for (int column = 0; column <= 40; ++column) {
+      text += row == 0 ? "c" + std::to_string(column) : std::to_string(row * (column + 1) % 43);
+      text += column < 40 ? ',' : '\n';
+    }
+  }
+  for (const char* const preset : {"auto", "accurate"}) {
+    const TrainingJob job = job_of({text}, parse_training_options({{"preset", preset}}));
+    const auto is_shallow = [](const ml::LearnerPtr& candidate) {
+      const auto* const trees = dynamic_cast<const ml::TreeLearner*>(candidate.get());
+      return trees != nullptr && trees->config().depth == 4;
+    };
+    EXPECT_EQ(std::ranges::count_if(job.specification.ensemble()->portfolio.candidates, is_shallow),
+              1);
   }
 }
 

@@ -14,22 +14,6 @@ namespace {
 
 using ml::InputEncoding;
 
-constexpr std::size_t kRowsOfSmallTable = 4000;
-constexpr double kEpochsOfTinyTable = 100;
-
-/// Returns enough epochs for 1200 steps of the default batch size, but 12 to 240.
-double standard_epochs(std::size_t rows) {
-  const double rows_of_steps = 1200.0 * (rows < kRowsOfSmallTable ? 64 : 128);
-  return std::clamp(rows_of_steps / static_cast<double>(rows), 12.0, 240.0);
-}
-
-/// Returns enough epochs for a hard problem: at least 48, falling to 10 for very large tables.
-double generous_epochs(std::size_t rows) {
-  const auto count = static_cast<double>(rows);
-  const double rows_of_steps = rows < kRowsOfSmallTable ? 1200 * 64 : 2400 * 128;
-  return std::clamp(rows_of_steps / count, std::clamp(1.5e6 / count, 10.0, 48.0), 240.0);
-}
-
 /// Returns the factor on the epochs of a large table, whose work grows like the square root of its
 /// rows.
 double epoch_factor(std::size_t rows) {
@@ -40,73 +24,24 @@ double epoch_factor(std::size_t rows) {
 class CandidateBuilder {
  public:
   CandidateBuilder(const DataShape& data, const TrainingOptions& options)
-      : data_(data), options_(options), rule_(options.rule), epochs_(standard_epochs(data.rows)) {
+      : data_(data), options_(options), rule_(options.rule) {
     set_common_hyperparameters();
-    if (!data_.inputs.empty()) {
-      set_table_hyperparameters();
-    }
   }
 
-  ml::TrainingConfig make(CandidateKind kind) {
-    switch (kind) {
-      case CandidateKind::kBinned:
-      case CandidateKind::kUncrossed:
-        rule_.dropout = has_classes() ? rule_.dropout : 0.05;
-        break;
-      case CandidateKind::kSelective:
-        make_selective();
-        break;
-      case CandidateKind::kSmooth:
-        make_smooth();
-        break;
-      case CandidateKind::kWide:
-        make_wide();
-        weigh_by_relevance();
-        break;
-      case CandidateKind::kShallow:
-        make_shallow();
-        break;
-      case CandidateKind::kFast:
-        make_fast();
-        break;
-    }
-    if (is_large(data_)) {
-      adapt_to_many_rows();
-      if (kind == CandidateKind::kSmooth &&
-          has_fields(InputEncoding::kCode)) {  // Many rows support a model of every code.
-        recode_fields(rule_.inputs, InputEncoding::kCode, InputEncoding::kEmbedding);
-        rule_.embedding_rate = kEmbeddingRate;
-      }
-    }
-    if (kind == CandidateKind::kUncrossed) {
-      rule_.inputs.cross_inputs = data_.single_inputs;
-    } else if (is_large(data_) || kind == CandidateKind::kFast) {
-      rule_.inputs.cross_inputs = data_.cross_inputs;
-    }
-    return finish();
-  }
-
-  /// The data must have table columns.
   ml::TrainingConfig make(const NetworkRecipe& recipe) {
-    hidden_ = recipe.hidden;
     // Beyond the rows of a large table, adapt_to_many_rows() continues this law.
     const auto rows = static_cast<double>(std::min(data_.rows, kRowsOfLargeTable));
-    epochs_ = std::min(240.0, recipe.steps * 64 / std::sqrt(1000 * rows));
+    epochs_ = recipe.epochs > 0 ? recipe.epochs
+                                : std::min(240.0, recipe.steps * 64 / std::sqrt(1000 * rows));
     rule_.learning_rate *= recipe.rate_factor;
     rule_.dropout = recipe.dropout;
-    rule_.weight_decay = recipe.weight_decay;
-    rule_.label_smoothing = has_classes() ? recipe.label_smoothing : 0;
-    rule_.smooth_start = 0;
-    rule_.output_init_scale = 0.1;
-    if (rule_.optimizer == ml::Optimizer::kAdam) {
-      rule_.input_l1 = recipe.input_l1;
-      rule_.input_scale_rate = recipe.input_scale_rate;
-      rule_.relevance_power = recipe.relevance_power;
-      if (recipe.relevance_power > 0) {
-        weigh_by_relevance();
-      }
+    // On large tables, smoothing made the first epochs validate best.
+    rule_.label_smoothing = has_classes() && !is_large(data_) ? recipe.label_smoothing : 0;
+    rule_.smooth_start = has_classes() && recipe.has_bins ? 0.7 : 0;
+    if (!data_.inputs.empty()) {
+      set_table_hyperparameters(recipe);
+      set_inputs(recipe);
     }
-    set_inputs(recipe);
     if (recipe.loss == NetworkRecipe::kSquaredError) {
       use_squared_error();
     } else if (recipe.loss == NetworkRecipe::kOtherDeviance) {
@@ -115,29 +50,37 @@ class CandidateBuilder {
     if (is_large(data_)) {
       adapt_to_many_rows();
     }
-    return finish();
-  }
-
- private:
-  ml::TrainingConfig finish() {
     rule_.output = output_for_metric(data_, options_.metric).value_or(rule_.output);
     relax_clipping();
-    recode_fields(rule_.inputs, InputEncoding::kCode, InputEncoding::kIgnored);
     rule_.epochs = static_cast<std::uint32_t>(std::lround(epochs_));
     apply_overrides(options_, rule_);
     rule_.members = static_cast<std::uint32_t>(
         std::min<std::size_t>({rule_.members, data_.rows, data_.folds_max}));
-    set_topology();
+    set_topology(recipe.hidden);
     return rule_;
   }
 
+ private:
   void set_inputs(const NetworkRecipe& recipe) {
     ml::InputLayout& inputs = rule_.inputs;
-    inputs.clip = 6;
     inputs.cross_inputs = cross_inputs_for(recipe.statistics, data_);
     if (!recipe.embeds_categories && inputs.cross_inputs > 0 && data_.category_inputs > 0) {
       recode_fields(inputs, InputEncoding::kEmbedding, InputEncoding::kIgnored);
     }
+    if (recipe.embeds_codes) {
+      for (const std::size_t field : data_.day_fields) {
+        inputs.fields[field].encoding = InputEncoding::kIgnored;
+      }
+      rule_.embedding_rate =
+          has_fields(InputEncoding::kCode) ? kEmbeddingRate : rule_.embedding_rate;
+    }
+    recode_fields(inputs,
+                  InputEncoding::kCode,
+                  recipe.embeds_codes ? InputEncoding::kEmbedding : InputEncoding::kIgnored);
+    if (recipe.has_bins) {
+      return;
+    }
+    inputs.clip = 6;
     // The encoder gives bins to the numbers that have enough distinct values.
     for (ml::InputField& field : inputs.fields) {
       if (!std::exchange(field.edges, {}).empty() && recipe.frequency_max > 0) {
@@ -179,34 +122,30 @@ class CandidateBuilder {
         options_.given.contains("batch-size")
             ? static_cast<std::uint32_t>(std::min<std::size_t>(rule_.batch_size, data_.rows))
         : data_.rows < kRowsOfSmallTable ? 64
-
                                          : 128;
     rule_.learning_rate = 0.006 * std::sqrt(rule_.batch_size / 128.0);
-    rule_.label_smoothing = 0;  // Smoothing would inflate the probabilities of rare classes.
-    rule_.dropout = 0.15;
     rule_.dropout_fade = 0.5;
     rule_.learning_rate_fan_in = 100;
-    rule_.smooth_start = has_classes() ? 0.7 : 0;
     rule_.members = fold_count();
     rule_.output = default_output(data_, options_);
   }
 
   /// Sets what applies to compact rows, but not to heads.
-  void set_table_hyperparameters() {
+  void set_table_hyperparameters(const NetworkRecipe& recipe) {
     rule_.inputs = data_.inputs;
     rule_.schedule = options_.given.contains("schedule") ? rule_.schedule : ml::Schedule::kOneCycle;
-    rule_.weight_decay = 0.01;
-    rule_.output_init_scale = has_classes() ? 0 : 0.1;
+    rule_.weight_decay = recipe.weight_decay;
+    rule_.output_init_scale = recipe.output_init_scale;
     rule_.embedding_rate = rule_.inputs.embedding_rows() > 0 ? kEmbeddingRate : 0;
     rule_.category_dropout = has_fields(InputEncoding::kEmbedding) ? 0.05 : 0;
     rule_.text_dropout = has_fields(InputEncoding::kBag) ? 0.5 : 0;
-  }
-
-  void make_wide() {
-    if (data_.rows >= kRowsOfTinyTable) {
-      hidden_ = {256, 256};
+    if (rule_.optimizer == ml::Optimizer::kAdam) {
+      rule_.input_l1 = recipe.input_l1;
+      rule_.input_scale_rate = recipe.input_scale_rate;
+      rule_.relevance_power = recipe.relevance_power > 0 && has_many_columns(data_)
+                                  ? std::max(1.0, recipe.relevance_power)
+                                  : recipe.relevance_power;
     }
-    epochs_ = data_.rows < kRowsOfTinyTable ? kEpochsOfTinyTable : generous_epochs(data_.rows);
   }
 
   /// Clipping protects against outliers, but distorts a target that follows a long-tailed column.
@@ -218,61 +157,6 @@ class CandidateBuilder {
     }
   }
 
-  void make_shallow() {
-    hidden_ = {128};
-    rule_.dropout = 0.3;
-    epochs_ *= options_.effort == Effort::kFast ? 0.6 : 1;
-  }
-
-  void make_smooth() {
-    hidden_ = {128, 64};
-    epochs_ *= 2;
-    rule_.dropout = 0.05;
-    rule_.input_scale_rate = 0.06;
-    rule_.output_init_scale = 0.1;
-    rule_.inputs.clip = 6;
-    for (ml::InputField& field : rule_.inputs.fields) {
-      field.edges.clear();
-    }
-    recode_days(InputEncoding::kIgnored);
-    use_squared_error();
-  }
-
-  void make_selective() {
-    use_other_deviance();
-    if (has_classes() && data_.category_inputs > 0) {  // Their statistics stand for categories.
-      recode_fields(rule_.inputs, InputEncoding::kEmbedding, InputEncoding::kIgnored);
-    }
-    select_inputs();
-    if (has_classes()) {
-      hidden_ = {128, 64};
-      rule_.dropout = 0.15;
-    }
-  }
-
-  void make_fast() {
-    if (data_.outputs <= ml::kCrossLabelsMax && !data_.inputs.empty()) {
-      select_inputs();
-      return;
-    }
-    // Problems with many classes keep more epochs, because each class needs enough updates.
-    epochs_ = generous_epochs(data_.rows) * std::clamp(data_.outputs / 25.0, 0.32, 1.0);
-    rule_.learning_rate = 0.006;
-  }
-
-  void select_inputs() {
-    hidden_ = {64, 64};
-    epochs_ *= 0.6;
-    rule_.dropout = 0.05;
-    rule_.output_init_scale = 0.1;
-    if (rule_.optimizer == ml::Optimizer::kAdam) {
-      rule_.input_scale_rate = 0.06;
-      rule_.input_l1 = 0.1;
-    }
-    weigh_by_relevance();
-    rule_.inputs.cross_inputs = data_.single_inputs;
-  }
-
   /// Many rows need fewer epochs and less regularisation.
   void adapt_to_many_rows() {
     const double factor = epoch_factor(data_.rows);
@@ -282,28 +166,15 @@ class CandidateBuilder {
     rule_.input_l1 *= factor * factor;
   }
 
-  void weigh_by_relevance() {
-    if (has_many_columns(data_) && !rule_.inputs.empty() &&
-        rule_.optimizer == ml::Optimizer::kAdam) {
-      rule_.relevance_power = std::max(1.0, rule_.relevance_power);
-    }
-  }
-
-  void recode_days(InputEncoding encoding) {
-    for (const std::size_t field : data_.day_fields) {
-      rule_.inputs.fields[field].encoding = encoding;
-    }
-  }
-
-  void set_topology() {
+  void set_topology(std::vector<std::uint32_t> hidden) {
     // Embeddings are as wide as the first layer, so a large vocabulary needs a narrower layer.
     constexpr std::uint64_t kEmbeddingValuesMax = 20'000'000;  // Of all members together.
     const std::uint64_t vectors = std::uint64_t{rule_.inputs.embedding_rows()} * rule_.members;
-    while (hidden_.front() > 16 && vectors * hidden_.front() > kEmbeddingValuesMax) {
-      hidden_.front() /= 2;
+    while (hidden.front() > 16 && vectors * hidden.front() > kEmbeddingValuesMax) {
+      hidden.front() /= 2;
     }
     std::vector<std::uint32_t>& units = rule_.topology.units;
-    units = options_.given.contains("hidden") ? options_.hidden : hidden_;
+    units = options_.given.contains("hidden") ? options_.hidden : hidden;
     units.insert(units.begin(),
                  rule_.inputs.empty() ? data_.features : rule_.inputs.dense_inputs());
     units.push_back(data_.outputs);
@@ -312,17 +183,10 @@ class CandidateBuilder {
   const DataShape& data_;
   const TrainingOptions& options_;
   ml::TrainingConfig rule_;
-  double epochs_;
-  std::vector<std::uint32_t> hidden_ = {128, 128};
+  double epochs_ = 0;
 };
 
 }  // namespace
-
-ml::TrainingConfig make_candidate(CandidateKind kind,
-                                  const DataShape& data,
-                                  const TrainingOptions& options) {
-  return CandidateBuilder(data, options).make(kind);
-}
 
 ml::TrainingConfig make_candidate(const NetworkRecipe& recipe,
                                   const DataShape& data,

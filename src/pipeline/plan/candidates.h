@@ -9,6 +9,8 @@ namespace gradmill::pipeline {
 
 /// With fewer rows, validation is too noisy to choose among similar candidates.
 inline constexpr std::size_t kRowsOfTinyTable = 500;
+/// With fewer rows, batches have 64 rows instead of 128.
+inline constexpr std::size_t kRowsOfSmallTable = 4000;
 /// With this many rows, candidates start small and grow if validation supports it.
 inline constexpr std::size_t kRowsToGrow = 5000;
 /// With more rows, fits get fewer epochs and larger batches, and grow gradually.
@@ -23,23 +25,7 @@ inline constexpr double kEmbeddingRate = 0.1;
   return !is_large(data) && data.cross_inputs > data.single_inputs;
 }
 
-/// The networks for large tables, text, heads, the fast preset, and jobs that compare none. Those
-/// of other tables are in ladder.h.
-enum class CandidateKind {
-  kBinned,     ///< Numbers in bins and embedded categories.
-  kSelective,  ///< A small network that shrinks useless inputs, and uses target statistics.
-  kUncrossed,  ///< Like kBinned on a large table, but with the statistics of single columns only.
-  kSmooth,     ///< No bins and longer training, for smooth functions.
-  kWide,       ///< Like kBinned, but large enough for hard problems without a chance to grow.
-  kShallow,    ///< One hidden layer, for text.
-  kFast,       ///< The network of the fast preset.
-};
-
 /// Returns the training rule of a candidate, with the user's overrides applied.
-[[nodiscard]] ml::TrainingConfig make_candidate(CandidateKind kind,
-                                                const DataShape& data,
-                                                const TrainingOptions& options);
-
 [[nodiscard]] ml::TrainingConfig make_candidate(const NetworkRecipe& recipe,
                                                 const DataShape& data,
                                                 const TrainingOptions& options);

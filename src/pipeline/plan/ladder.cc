@@ -1,6 +1,8 @@
 #include "pipeline/plan/ladder.h"
 
+#include <algorithm>
 #include <array>
+#include <numbers>
 #include <utility>
 
 #include "ml/crosses/cross.h"
@@ -70,8 +72,72 @@ std::vector<NetworkRecipe> default_regressors() {
            .loss = NetworkRecipe::kOtherDeviance}};
 }
 
-const TreeRecipe kShallowTrees = {
-    .depth = 4, .column_fraction = 0.25, .statistics = kOfSingleColumns, .is_one_hot = true};
+/// Returns enough epochs for 1200 steps, but 12 to 240.
+double standard_epochs(std::size_t rows) {
+  const double rows_of_steps = 1200.0 * (rows < kRowsOfSmallTable ? 64 : 128);
+  return std::clamp(rows_of_steps / static_cast<double>(rows), 12.0, 240.0);
+}
+
+/// Returns enough epochs for a hard problem: at least 48, falling to 10 for very large tables.
+double generous_epochs(std::size_t rows) {
+  const auto count = static_cast<double>(rows);
+  const double rows_of_steps = rows < kRowsOfSmallTable ? 1200 * 64 : 2400 * 128;
+  return std::clamp(rows_of_steps / count, std::clamp(1.5e6 / count, 10.0, 48.0), 240.0);
+}
+
+/// A network without shrinkage, with numbers in bins and embedded categories.
+NetworkRecipe binned_network(const DataShape& data) {
+  return {.epochs = standard_epochs(data.rows),
+          .rate_factor = 1,
+          .dropout = 0.15,
+          .input_l1 = 0,
+          .input_scale_rate = 0,
+          .output_init_scale = ml::has_classes(data.objective) ? 0 : 0.1,
+          .has_bins = true,
+          .statistics = is_large(data) ? kOfCrosses : kNone,
+          .embeds_categories = true};
+}
+
+/// A small network for large tables that shrinks useless inputs.
+const NetworkRecipe kSelectiveNetwork = {.hidden = {64, 64},
+                                         .epochs = 12 * 0.6,
+                                         .rate_factor = 1,
+                                         .input_l1 = 0.1,
+                                         .input_scale_rate = 0.06,
+                                         .has_bins = true,
+                                         .statistics = kOfCrosses,
+                                         .embeds_categories = true};
+
+/// With many rows, bins validate better than periodic embeddings.
+std::vector<NetworkRecipe> default_networks_of_large_table(const DataShape& data) {
+  NetworkRecipe binned = binned_network(data);
+  NetworkRecipe selective = kSelectiveNetwork;
+  selective.loss = NetworkRecipe::kOtherDeviance;
+  if (ml::has_classes(data.objective)) {
+    selective.hidden = {128, 64};
+    selective.dropout = 0.15;
+    selective.embeds_categories = false;
+  } else {
+    binned.dropout = 0.05;
+  }
+  const NetworkRecipe smooth = {.hidden = {128, 64},
+                                .epochs = 24,
+                                .rate_factor = 1,
+                                .input_l1 = 0,
+                                .input_scale_rate = 0.06,
+                                .frequency_max = 0,
+                                .statistics = kOfCrosses,
+                                .embeds_categories = true,
+                                .embeds_codes = true,
+                                .loss = NetworkRecipe::kSquaredError};
+  std::vector networks = {binned, selective, smooth};
+  if (data.cross_inputs > data.single_inputs) {
+    // Statistics are noisy, and distract a network from an interaction that it can learn exactly.
+    networks.emplace_back(binned).statistics = kOfSingleColumns;
+  }
+  return networks;
+}
+
 const TreeRecipe kStumpLikeTrees = {.depth = 2, .bins = 255, .statistics = kOfSingleColumns};
 const TreeRecipe kSlowTrees = {
     .rounds_factor = 3, .column_fraction = 0.3, .row_fraction = 0.6, .bins = 127};
@@ -251,7 +317,50 @@ std::uint32_t cross_inputs_for(Statistics statistics, const DataShape& data) {
       static_cast<std::size_t>(statistics));
 }
 
+NetworkRecipe fast_network(const DataShape& data) {
+  if (data.outputs > ml::kCrossLabelsMax || data.inputs.empty()) {
+    // Problems with many classes keep more epochs, because each class needs enough updates.
+    NetworkRecipe network = binned_network(data);
+    network.epochs = generous_epochs(data.rows) * std::clamp(data.outputs / 25.0, 0.32, 1.0);
+    network.rate_factor = data.rows < kRowsOfSmallTable ? std::numbers::sqrt2 : 1;
+    network.statistics = kOfCrosses;
+    return network;
+  }
+  if (is_large(data)) {
+    return kSelectiveNetwork;
+  }
+  const bool has_classes = ml::has_classes(data.objective);
+  return {.hidden = {64, 64},
+          .steps = 450,
+          .rate_factor = has_classes ? 2 : 1.5,
+          .dropout = has_classes ? 0.05 : 0,
+          .input_l1 = has_classes ? 0.08 : 0.03,
+          .relevance_power = has_classes ? 1 : 0.5,
+          .statistics = kOfCrosses,
+          .embeds_categories = true};
+}
+
+NetworkRecipe single_network(const DataShape& data) {
+  const bool is_tiny = data.rows < kRowsOfTinyTable;
+  NetworkRecipe network = binned_network(data);
+  network.hidden.assign(2, is_tiny ? 128 : 256);
+  network.epochs = is_tiny ? 100 : generous_epochs(data.rows);
+  network.relevance_power = has_many_columns(data) ? 1 : 0;
+  return network;
+}
+
+NetworkRecipe text_network(const DataShape& data, Effort effort) {
+  NetworkRecipe network = binned_network(data);
+  network.hidden = {128};
+  network.epochs *= effort == Effort::kFast ? 0.6 : 1;
+  network.dropout = 0.3;
+  return network;
+}
+
 std::vector<NetworkRecipe> default_networks(const DataShape& data) {
+  if (is_large(data)) {
+    return default_networks_of_large_table(data);
+  }
   std::vector<NetworkRecipe> networks = !ml::has_classes(data.objective) ? default_regressors()
                                         : data.outputs > ml::kCrossLabelsMax
                                             ? default_classifiers_of_many_classes(data)

@@ -23,6 +23,7 @@ struct NetworkRecipe {
   std::vector<std::uint32_t> hidden = {128, 128};
   /// The length of training on 1,000 rows, in batches of 64. It grows like the root of the rows.
   double steps = 1000;
+  double epochs = 0;       ///< If positive, replaces `steps`.
   double rate_factor = 2;  ///< On the standard learning rate.
   double dropout = 0.05;
   double weight_decay = 0.01;
@@ -30,10 +31,13 @@ struct NetworkRecipe {
   double input_scale_rate = 0.05;
   double relevance_power = 0;
   double label_smoothing = 0;
+  double output_init_scale = 0.1;
+  bool has_bins = false;     ///< Numbers have piecewise-linear bins instead of periodic embeddings.
   double frequency_max = 3;  ///< If 0, numbers have no periodic embeddings.
   std::uint32_t periodic_width = 3;
   Statistics statistics = Statistics::kOfSingleColumns;
   bool embeds_categories = false;  ///< Even if their statistics can stand for them.
+  bool embeds_codes = false;  ///< Numeric codes, but not days, are also embedded like categories.
   /// For a skewed target, these let validation choose between the losses.
   enum { kUsualLoss, kSquaredError, kOtherDeviance } loss = kUsualLoss;
 };
@@ -51,10 +55,26 @@ struct TreeRecipe {
   bool is_one_hot = false;  ///< Otherwise a category with few values is an ordinal number.
 };
 
+/// These suit a table in which many columns each add a little.
+inline constexpr TreeRecipe kShallowTrees = {.depth = 4,
+                                             .column_fraction = 0.25,
+                                             .statistics = Statistics::kOfSingleColumns,
+                                             .is_one_hot = true};
+
 using CandidateRecipe = std::variant<NetworkRecipe, TreeRecipe>;
 
-/// Returns the networks that the default preset compares on a table that is not large.
+/// Returns the only network of the fast preset.
+[[nodiscard]] NetworkRecipe fast_network(const DataShape& data);
+
+/// Returns the networks that the default preset compares on a table.
 [[nodiscard]] std::vector<NetworkRecipe> default_networks(const DataShape& data);
+
+/// Returns the network of a job that compares none, because of its options or because it trains a
+/// head. It is large enough for hard problems, since it has no chance to grow.
+[[nodiscard]] NetworkRecipe single_network(const DataShape& data);
+
+/// Returns a network with one hidden layer, for text.
+[[nodiscard]] NetworkRecipe text_network(const DataShape& data, Effort effort);
 
 /// Returns the further candidate with this zero-based number. It depends only on the kind of task.
 [[nodiscard]] CandidateRecipe further_candidate(const DataShape& data, std::uint32_t number);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <fmt/core.h>
+#include <nlohmann/json.hpp>
 
 #include "base/error.h"
 #include "ml/hyperparameters.h"
@@ -99,7 +100,8 @@ std::vector<ml::LearnerPtr> choose_learners(const DataShape& data,
 
 std::vector<ml::LearnerPtr> further_learners(const DataShape& data,
                                              const TrainingOptions& options,
-                                             const ml::TrainingConfig& first) {
+                                             const ml::TrainingConfig& first,
+                                             std::span<const ml::LearnerPtr> listed) {
   const std::uint32_t count = further_candidate_count(data, options);
   const bool adds_networks = uses_networks(options) && first.activation != ml::Activation::kMlPy;
   const bool adds_trees = uses_trees(data, options) && training_shard_count(data, options) == 1;
@@ -109,8 +111,11 @@ std::vector<ml::LearnerPtr> further_learners(const DataShape& data,
     const CandidateRecipe recipe = further_candidate(data, number);
     if (const auto* const trees = std::get_if<TreeRecipe>(&recipe);
         trees != nullptr && adds_trees) {
-      learners.push_back(std::make_shared<const ml::TreeLearner>(
-          make_trees(*trees, data, options, first.members)));
+      const ml::LearnerPtr learner =
+          std::make_shared<const ml::TreeLearner>(make_trees(*trees, data, options, first.members));
+      if (!std::ranges::contains(listed, learner->settings(), &ml::Learner::settings)) {
+        learners.push_back(learner);
+      }
     } else if (trees == nullptr && adds_networks) {
       ml::TrainingConfig rule = has_table_columns(data)
                                     ? make_candidate(std::get<NetworkRecipe>(recipe),

@@ -23,11 +23,12 @@ void check_learners(const DataShape& data, const TrainingOptions& options);
 /// limit, as it can with very large vocabularies. Returns a note if it drops any.
 [[nodiscard]] Diagnostics limit_parameters(ml::Portfolio& portfolio);
 
-/// Returns the further candidates of ladder.h that suit the job, with the folds of its `first`
-/// network.
+/// Returns the further candidates of ladder.h that suit the job and are not yet `listed`, with the
+/// folds of its `first` network.
 [[nodiscard]] std::vector<ml::LearnerPtr> further_learners(const DataShape& data,
                                                            const TrainingOptions& options,
-                                                           const ml::TrainingConfig& first);
+                                                           const ml::TrainingConfig& first,
+                                                           std::span<const ml::LearnerPtr> listed);
 
 /// Reports what choose_learners() leaves out.
 [[nodiscard]] Diagnostics learner_notes(const DataShape& data, const TrainingOptions& options);

@@ -1,7 +1,6 @@
 #include "pipeline/plan/recipe.h"
 
 #include <algorithm>
-#include <array>
 #include <bit>
 #include <iterator>
 #include <utility>
@@ -31,30 +30,24 @@ bool may_compare_candidates(const DataShape& data, const TrainingOptions& option
 /// Returns the networks that the pilot fits compare.
 std::vector<ml::TrainingConfig> listed_networks(const DataShape& data,
                                                 const TrainingOptions& options) {
-  using enum CandidateKind;
+  const NetworkRecipe for_text = text_network(data, options.effort);
   if (has_only_text(data)) {
-    return {make_candidate(kShallow, data, options)};
+    return {make_candidate(for_text, data, options)};
   }
-  if (options.effort == Effort::kFast || !may_compare_candidates(data, options)) {
-    return {make_candidate(options.effort == Effort::kFast ? kFast : kWide, data, options)};
+  if (options.effort == Effort::kFast) {
+    return {make_candidate(fast_network(data), data, options)};
+  }
+  if (!may_compare_candidates(data, options)) {
+    return {make_candidate(single_network(data), data, options)};
   }
   // Text that is only noise, such as names, is easily overfitted, so most candidates ignore text.
   const DataShape plain = without_text(data);
   std::vector<ml::TrainingConfig> rules;
-  const auto add = [&](const auto& network) {
+  for (const NetworkRecipe& network : default_networks(data)) {
     rules.push_back(make_candidate(network, rules.size() == 1 ? data : plain, options));
-  };
-  if (is_large(data)) {
-    std::ranges::for_each(std::array{kBinned, kSelective, kSmooth}, add);
-    if (data.cross_inputs > data.single_inputs) {
-      // Statistics are noisy, and distract a network from an interaction that it can learn exactly.
-      add(kUncrossed);
-    }
-  } else {
-    std::ranges::for_each(default_networks(data), add);
   }
   if (plain.inputs != data.inputs) {
-    rules.push_back(make_candidate(kShallow, data, options));
+    rules.push_back(make_candidate(for_text, data, options));
   }
   return rules;
 }
@@ -225,7 +218,8 @@ EnsembleRecipe ensemble_recipe(const DataShape& data, const TrainingOptions& opt
                                            : small_table_portfolio(data, rules);
   portfolio.is_temporal = !options.columns.time.empty();
   portfolio.candidates = choose_learners(data, options, rules.front().members, rules);
-  const std::vector<ml::LearnerPtr> further = further_learners(data, options, rules.front());
+  const std::vector<ml::LearnerPtr> further =
+      further_learners(data, options, rules.front(), portfolio.candidates);
   portfolio.candidates.append_range(further);
   portfolio.further = static_cast<std::uint32_t>(further.size());
   return {std::move(portfolio), std::move(rules), training_shard_count(data, options)};

@@ -132,6 +132,10 @@ std::vector<ml::TreeConfig> tree_candidates(const DataShape& data,
   if (compares_crosses(data)) {
     configs.emplace_back(ml::TreeConfig(configs.front())).inputs.cross_inputs = data.cross_inputs;
   }
+  constexpr std::size_t kColumnsOfWideTable = 40;
+  if (data.columns >= kColumnsOfWideTable && training_shard_count(data, options) == 1) {
+    configs.push_back(make_trees(kShallowTrees, data, options, folds));
+  }
   return configs;
 }
 

@@ -18,7 +18,7 @@ namespace gradmill::pipeline {
                                                           const TrainingOptions& options,
                                                           std::uint32_t folds);
 
-/// Returns further trees for a table whose fits do not run in rounds.
+/// Returns trees for a table whose fits do not run in rounds.
 [[nodiscard]] ml::TreeConfig make_trees(const TreeRecipe& recipe,
                                         const DataShape& data,
                                         const TrainingOptions& options,
