@@ -223,7 +223,7 @@ TEST(Recipe, AWideTableGetsShallowTreesOnce) {
   std::string text;
   for (int row = 0; row <= 100; ++row) {
     for (int column = 0; column <= 40; ++column) {
-      text += row == 0 ? "c" + std::to_string(column) : std::to_string(row * (column + 1) % 43);
+      text += row == 0 ? "c" + std::to_string(column) : std::to_string(row * (column + 1) % (43 - column));
       text += column < 40 ? ',' : '\n';
     }
   }
