@@ -200,6 +200,23 @@ TEST(LocalTraining, StoppingKeepsTheCompletedMembers) {
                   .starts_with(formats::parameters_of(model).substr(0, hidden)));
 }
 
+TEST(LocalTraining, FurtherCandidatesWaitForTheModelOfTheDefaultPreset) {
+  const std::string text = text_of(tree_rows(300));
+  const TrainingJob job = job_of({text}, parse_training_options({{"preset", "best"}}));
+  const std::uint32_t default_fits = 8 * job.specification.ensemble()->portfolio.listed();
+  std::stop_source stop;
+  LocalOptions options = {.threads = 1, .stop = stop.get_token()};
+  std::uint32_t committed = 0;
+  options.on_commit = [&](const job::Commit& commit) { committed = commit.summary.round; };
+  options.on_fit_progress = [&](std::uint32_t fit, const ml::FitProgress& /*progress*/) {
+    if (fit >= default_fits + 16) {
+      stop.request_stop();
+    }
+  };
+  static_cast<void>(model_of(job, options));
+  EXPECT_GE(committed, default_fits);
+}
+
 TEST(LocalTraining, StoppingWithinTheFirstMemberKeepsItsBestEpoch) {
   std::stop_source stop;
   LocalOptions options = {.stop = stop.get_token()};

@@ -15,6 +15,9 @@ namespace {
 
 /// Shorter fits, in ml::FitCost::work, leave no gaps that are worth filling.
 constexpr double kSpeculativeWorkMin = 1e10;
+/// Tasks start in the order of their keys. Results count only in order, so a further candidate must
+/// wait for all other fits, even the speculative ones, or a stopped job would have a poor model.
+constexpr std::uint32_t kStepOfFurtherFits = 100;
 
 class WholeFits final : public RunningFits {
  public:
@@ -30,7 +33,7 @@ class WholeFits final : public RunningFits {
       deliver(found->first, effects);
       return;
     }
-    Task& task = effects.tasks.emplace_back(fit_task(definition_, {1, fit}, spec));
+    Task& task = effects.tasks.emplace_back(fit_task(definition_, key_of(spec, {1, fit}), spec));
     if (!checkpoint.empty()) {
       task.input.checkpoint = std::move(checkpoint.front());
     }
@@ -43,21 +46,18 @@ class WholeFits final : public RunningFits {
     // A likely task that has started keeps its slot. The waiting ones are queued in the new order.
     cancel_if(
         [&](const FitTask& task) {
-          return !task.fit && !task.result &&
+          return !task.fit && !task.result && !portfolio().is_further(task.spec.candidate) &&
                  !(task.progress && std::ranges::contains(likely, task.spec));
         },
         effects);
     ++speculative_round_;
-    const ml::Portfolio& portfolio = definition_.specification->ensemble()->portfolio;
     const auto work = [&](const ml::FitSpec& spec) {
-      return portfolio.candidate(spec.candidate)->cost(definition_.shard_rows.front()).work;
+      return portfolio().candidate(spec.candidate)->cost(definition_.shard_rows.front()).work;
     };
     std::vector<ml::FitSpec> longest_first(likely.begin(), likely.end());
-    std::ranges::stable_sort(longest_first, std::greater(), [&](const ml::FitSpec& spec) {
-      return portfolio.is_further(spec.candidate) ? 0 : work(spec);  // Those keep their order.
-    });
+    std::ranges::stable_sort(longest_first, std::greater(), work);
     for (const ml::FitSpec& spec : longest_first) {
-      const TaskKey key = {speculative_round_, first++};
+      const TaskKey key = key_of(spec, {speculative_round_, first++});
       if (work(spec) >= kSpeculativeWorkMin && find(spec) == tasks_.end()) {
         effects.tasks.push_back(fit_task(definition_, key, spec));
         tasks_[key] = {spec};
@@ -98,7 +98,9 @@ class WholeFits final : public RunningFits {
   }
 
   [[nodiscard]] std::string task_name(TaskKey key) const override {
-    return fmt::format("fit {}", key.index + 1);
+    const auto task = tasks_.find(key);
+    return fmt::format(
+        "fit {}", (task == tasks_.end() ? key.index : task->second.fit.value_or(key.index)) + 1);
   }
 
  private:
@@ -108,6 +110,18 @@ class WholeFits final : public RunningFits {
     std::optional<ml::FitProgress> progress{};  // Until it is delivered.
     std::optional<SavedFit> result{};
   };
+
+  [[nodiscard]] const ml::Portfolio& portfolio() const {
+    return definition_.specification->ensemble()->portfolio;
+  }
+
+  /// Returns `usual`, except for a further candidate. Its backtest precedes its other folds.
+  [[nodiscard]] TaskKey key_of(const ml::FitSpec& spec, TaskKey usual) const {
+    const std::uint32_t fits = portfolio().folds() + 1;
+    return portfolio().is_further(spec.candidate)
+               ? TaskKey{kStepOfFurtherFits, spec.candidate * fits + (spec.fold + 1) % fits}
+               : usual;
+  }
 
   std::map<TaskKey, FitTask>::iterator find(const ml::FitSpec& spec) {
     return std::ranges::find_if(tasks_, [&](const auto& task) { return task.second.spec == spec; });
