@@ -46,7 +46,7 @@ class AutoClassifier(ClassifierMixin, AutoEstimator):
         A frozen pretrained network that embeds the text columns: a model file, a source for
         `import_model` or, with `cluster`, a registered model. It becomes part of the model.
     search : int, default=None
-        The number of candidates beyond those of the preset "auto", up to 256.
+        The number of further candidates, after those of "auto" or "fast"; at most 256.
         By default, the preset decides.
     n_estimators : int, default=None
         The number of models, one per cross-validation fold, from 2 to 64.

@@ -4,7 +4,8 @@ import os
 import sys
 import warnings
 from abc import ABC, abstractmethod
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
 from numbers import Integral
 from typing import Any, ClassVar, Self
 
@@ -15,7 +16,7 @@ from sklearn.utils import Bunch, Tags, check_array, check_scalar
 from sklearn.utils.validation import check_is_fitted
 
 from gradmill import _cluster, _core, _explanation
-from gradmill._cluster import BaseClient
+from gradmill._cluster import BaseClient, Progress
 from gradmill._diagnostics import in_python_terms, raise_row_error, warn_all
 from gradmill._items import is_item_list, read_items
 from gradmill._leaderboard import Leaderboard
@@ -135,7 +136,7 @@ class AutoEstimator(BaseEstimator, ABC):
                 validation, self._check_targets(y_val), names
             )
 
-        with progress_bar(type(self).__name__, self.verbose) as advance:
+        with self._training(targets) as advance:
             if self.cluster is None:
                 result = _core.train(data, options, thread_count(self.n_jobs), advance)
             else:
@@ -158,12 +159,24 @@ class AutoEstimator(BaseEstimator, ABC):
             | ({"sample_weight": sample_weight} if sample_weight else {})
         )
         paths = os.fspath(X), os.fspath(X_val or "")
-        with progress_bar(type(self).__name__, self.verbose) as advance:
+        with self._training(None) as advance:
             if self.cluster is None:
                 result = _core.train_on_files(*paths, options, thread_count(self.n_jobs), advance)
             else:
                 result = _cluster.train_on_files(self.cluster, *paths, options, advance)
         return self._adopt(result, None, stacklevel=4)
+
+    @contextmanager
+    def _training(self, targets: NDArray[Any] | None) -> Iterator[Progress]:
+        """Show a progress bar, and keep the model trained so far after Ctrl-C."""
+        try:
+            with progress_bar(type(self).__name__, self.verbose) as advance:
+                yield advance
+        except KeyboardInterrupt as interruption:
+            if (result := vars(interruption).pop("partial_result", None)) is not None:
+                self._adopt(result, targets, stacklevel=5)
+                interruption.add_note(f"{type(self).__name__} keeps the best model so far.")
+            raise
 
     def _adopt(
         self, result: _core.TrainResult, targets: NDArray[Any] | None, stacklevel: int = 3

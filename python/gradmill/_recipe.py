@@ -96,6 +96,8 @@ def option_values(parameters: Mapping[str, Any]) -> dict[str, str]:
     given = {**parameters, "random_state": engine_seed(parameters["random_state"])}
     if given["preset"] == "auto":
         del given["preset"]  # Naming a preset would change manually configured rounds.
+    if isinstance(given.get("search"), bool):
+        raise ValueError("search must be a number of candidates; for True, use preset='best'")
     if given.get("positive_class") is not None:
         given["positive_class"] = str(given["positive_class"])
     return {

@@ -45,9 +45,10 @@ auto run_interruptible(Work&& work, const std::function<void()>& poll = {}) {
 using ProgressCallback = std::function<void(JobProgress)>;
 
 /// Runs work(TrainOptions, stop_token) as in run_interruptible(), and passes the job's latest
-/// progress to `on_progress`, which may be empty.
+/// progress to `on_progress`, which may be empty. If Ctrl-C leaves a model, the exception has that
+/// result in its attribute `partial_result`.
 template <class Work>
-auto run_training(TrainOptions options, const ProgressCallback& on_progress, Work&& work) {
+TrainResult run_training(TrainOptions options, const ProgressCallback& on_progress, Work&& work) {
   std::mutex mutex;
   JobProgress latest;
   std::function<void()> poll;
@@ -63,7 +64,16 @@ auto run_training(TrainOptions options, const ProgressCallback& on_progress, Wor
       on_progress(std::move(progress));
     };
   }
-  return run_interruptible([&](const std::stop_token& stop) { return work(options, stop); }, poll);
+  std::optional<TrainResult> result;
+  try {
+    run_interruptible([&](const std::stop_token& stop) { result = work(options, stop); }, poll);
+  } catch (const nanobind::python_error& interruption) {
+    if (result && interruption.matches(PyExc_KeyboardInterrupt)) {
+      nanobind::setattr(interruption.value(), "partial_result", nanobind::cast(std::move(*result)));
+    }
+    throw;
+  }
+  return std::move(*result);
 }
 
 /// Runs work(RunOptions) without the GIL, on up to `threads` threads as in run_interruptible().

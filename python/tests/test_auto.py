@@ -235,11 +235,11 @@ def test_lack_of_memory_names_a_remedy():
         resource.setrlimit(resource.RLIMIT_AS, previous)
 
 
-def test_ctrl_c_stops_a_fit():
+def test_ctrl_c_stops_a_fit_and_keeps_the_model_so_far():
     # The timer can only fire if the fit releases the GIL. Uninterrupted, the fit takes hours.
     model = classifier(epochs=100_000, hidden_layer_sizes=(256, 256), n_estimators=64)
     previous = signal.signal(signal.SIGINT, signal.default_int_handler)
-    timer = threading.Timer(0.5, signal.raise_signal, [signal.SIGINT])
+    timer = threading.Timer(3, signal.raise_signal, [signal.SIGINT])
     try:
         with pytest.raises(KeyboardInterrupt):
             timer.start()
@@ -247,7 +247,12 @@ def test_ctrl_c_stops_a_fit():
     finally:
         timer.cancel()
         signal.signal(signal.SIGINT, previous)
-    assert not hasattr(model, "classes_")
+    assert set(model.predict(X)) <= set(y)
+
+
+def test_search_is_not_a_flag():
+    with pytest.raises(ValueError, match="preset='best'"):
+        classifier(search=True).fit(X, y)
 
 
 def test_missing_label():
