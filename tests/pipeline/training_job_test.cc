@@ -219,11 +219,46 @@ TEST(Recipe, EachPresetExtendsTheCandidatesOfTheOneBefore) {
   }
 }
 
+TEST(Recipe, ABudgetPlansTheSameCandidatesAsTheSearchThatItReports) {
+  std::string text = "shop,y\n";
+  for (int n = 0; n < 400; ++n) {
+    text += "s" + std::to_string(n % 50) + (n % 50 < 20 ? ",yes\n" : ",no\n");
+  }
+  const auto portfolio_of = [&](const std::string& option, const std::string& value) {
+    const TrainingJob job = job_of({text}, with(small_recipe(), {{option, value}}));
+    return job.specification.ensemble()->portfolio;
+  };
+  const ml::Portfolio budgeted = portfolio_of("budget", "60s");
+  const ml::Portfolio counted = portfolio_of("search", std::to_string(budgeted.further));
+  ASSERT_GT(budgeted.further, 0U);
+  EXPECT_TRUE(std::ranges::equal(
+      budgeted.candidates, counted.candidates, {}, &ml::Learner::settings, &ml::Learner::settings));
+}
+
+TEST(Recipe, FurtherCandidatesForTextKeepExplicitOptions) {
+  std::string text = "note,y\n";
+  for (int n = 0; n < 60; ++n) {
+    text += "order " + std::to_string(n) + (n % 2 == 0 ? " was late,no\n" : " was fine,yes\n");
+  }
+  const TrainingOptions options = parse_training_options(
+      {{"as", "note=text"}, {"search", "3"}, {"dropout", "0"}, {"learning_rate", "0.002"}});
+  const TrainingJob job = job_of({text}, options);
+  const ml::Portfolio& portfolio = job.specification.ensemble()->portfolio;
+  EXPECT_EQ(portfolio.further, 3U);
+  for (const ml::LearnerPtr& candidate : portfolio.candidates) {
+    const ml::TrainingConfig& rule = dynamic_cast<const ml::MlpLearner&>(*candidate).config();
+    EXPECT_EQ(std::pair(rule.dropout, rule.learning_rate), std::pair(0.0, 0.002));
+  }
+  EXPECT_THAT([&] { return job_of({text}, with(options, {{"weight_decay", "0"}})); },
+              testing::ThrowsMessage<Error>(testing::HasSubstr("no further candidates")));
+}
+
 TEST(Recipe, AWideTableGetsShallowTreesOnce) {
   std::string text;
   for (int row = 0; row <= 100; ++row) {
     for (int column = 0; column <= 40; ++column) {
-      text += row == 0 ? "c" + std::to_string(column) : std::to_string(row * (column + 1) % (43 - column));
+      text += row == 0 ? "c" + std::to_string(column)
+                       : std::to_string(row * (column + 1) % (column < 40 ? 43 : 2));
       text += column < 40 ? ',' : '\n';
     }
   }

@@ -34,9 +34,9 @@ MEASURED = [
     ("letters", "error", 0.10, {"fast-rounds": 0.0306, "accurate-rounds": 0.0163}),
     ("letters", "log_loss", 0.08, {"fast": 0.0843, "auto": 0.0587, "accurate": 0.0584}),
     ("letters", "log_loss", 0.08, {"fast-rounds": 0.1653, "accurate-rounds": 0.2012}),
-    ("breast_cancer", "log_loss", 0.15, {"fast": 0.0746, "auto": 0.0719, "accurate": 0.0699, "best": 0.0699}),
+    ("breast_cancer", "log_loss", 0.15, {"fast": 0.0746, "auto": 0.0719, "accurate": 0.0699}),
     ("breast_cancer", "log_loss", 0.25, {"fast-rounds": 0.1110, "accurate-rounds": 0.1525}),
-    ("diabetes", "rmse", 0.03, {"fast": 58.25, "auto": 56.74, "accurate": 56.03, "best": 56.03}),
+    ("diabetes", "rmse", 0.03, {"fast": 58.25, "auto": 56.74, "accurate": 56.03}),
     ("diabetes", "rmse", 0.10, {"fast-rounds": 68.87, "accurate-rounds": 65.45}),
     ("friedman", "rmse", 0.02, {"fast": 1.1285, "auto": 1.1104, "accurate": 1.1091}),
     ("friedman", "rmse", 0.10, {"fast-rounds": 1.8197, "accurate-rounds": 1.6733}),
@@ -64,6 +64,13 @@ def test_score_is_within_its_bound(scores, name, setting, metric, bound):
     score = scores(name, setting)[metric]
     print(f"{metric} {score:.4f}, bound {bound:.4f}")
     assert score <= bound
+
+
+@pytest.mark.parametrize("name, metric", [("breast_cancer", "log_loss"), ("diabetes", "rmse")])
+def test_best_is_about_as_good_as_accurate_on_tiny_tables(scores, name, metric):
+    """Choosing among so many candidates on a few hundred rows must not overfit the validation."""
+    assert scores(name, "best")[metric] <= 1.15 * scores(name, "accurate")[metric]
+    assert scores(name, "best") != scores(name, "accurate")
 
 
 def test_accurate_is_as_good_on_the_letters_as_in_version_0_1(scores):

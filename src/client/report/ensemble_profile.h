@@ -1,4 +1,4 @@
-// The timing of an ensemble or a search. Its fits overlap, so their times add up to slot time
+// The timing of an ensemble. Its fits overlap, so their times add up to slot time
 // instead of elapsed time. A fit that has moved counts for the node that finished it.
 #pragma once
 

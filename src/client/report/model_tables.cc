@@ -232,7 +232,11 @@ void write_encoder(std::ostream& to,
                    const std::vector<std::string>& text_columns,
                    const wire::ModelDetails& model) {
   Table table = {{"COLUMN"}, {"TYPE"}, {"FEATURES", Table::Align::kRight}, {"ENCODER"}};
-  for (const table::EncodedColumn& column : encoder.columns()) {
+  for (table::EncodedColumn column : encoder.columns()) {
+    if (auto* const number = std::get_if<table::NumericInput>(&column.input);
+        number != nullptr && encoder.is_compact()) {
+      number->edges.clear();  // Each member decides whether it uses the bins.
+    }
     const std::string features = std::to_string(input_count(column));
     if (const auto* const number = std::get_if<table::NumericInput>(&column.input)) {
       table.add({column.name,

@@ -56,7 +56,7 @@ class MemberTraining {
                   "invalid ensemble task: it has no training rows or no held-out rows");
     FitStart<T> start = prepare_fit<T>(rule_, samples_, rows_.training);
     trainer_.start(rule_, start.parameters, start.relevance);
-    // Search candidates can share their initial weights, and jobs share fit specifications.
+    // Candidates can share their initial weights, and jobs share fit specifications.
     const std::uint64_t fingerprint =
         checksum(encode_fit_request({spec_, bytes_from<T>(start.parameters)}));
     if (!attempt_.checkpoint.empty()) {

@@ -283,7 +283,7 @@ void check_model_fits_file(const JobSpecification& specification) {
   if (!specification.is_training()) {
     return;
   }
-  // Reserve header space for the metrics, plots, intervals and the layers that a search may choose.
+  // Reserve header space for the metrics, plots, intervals and the selected members.
   constexpr std::size_t kSpareBytes = 1024U << 10U;
   const TrainingPlan& plan = specification.training();
   Outcome last;

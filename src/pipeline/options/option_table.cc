@@ -268,7 +268,7 @@ std::vector<Option> recipe_rows() {
       {.name = "search",
        .type = OptionType::kInteger,
        .range = {.least = 0, .most = ml::kFurtherCandidatesMax, .whole = true},
-       .help = "number of candidates beyond those of the preset auto",
+       .help = "number of further candidates, after those of the preset auto or fast",
        .default_text = "from the preset",
        .scopes = {&scope::kEnsemble},
        .store = [](Target to,

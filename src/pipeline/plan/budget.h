@@ -1,4 +1,5 @@
-// Sizes a hyperparameter search to a time budget. No other part of a plan depends on timing.
+// Chooses the number of further candidates for a time budget. No other part of a plan depends on
+// timing.
 #pragma once
 
 #include <chrono>

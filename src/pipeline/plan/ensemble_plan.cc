@@ -3,6 +3,7 @@
 
 #include "base/stop.h"
 #include "pipeline/plan/budget.h"
+#include "pipeline/plan/candidates.h"
 #include "pipeline/plan/head_recipe.h"
 #include "pipeline/plan/held_out_folds.h"
 #include "pipeline/plan/learners.h"
@@ -19,7 +20,12 @@ EnsembleRecipe choose_recipe(const Planning& planning, const DataShape& shape) {
   return ensemble_recipe(shape, planning.is_head() ? with_head_recipe(shape, options) : options);
 }
 
+/// The result does not depend on the number of further candidates, which a budget sets later.
 bool would_use_crosses(const Planning& planning, DataShape shape) {
+  const TrainingOptions& options = planning.options;
+  if (has_table_columns(shape) && (options.search || options.budget.count() > 0)) {
+    return true;
+  }
   shape.category_inputs = shape.single_inputs = shape.cross_inputs = 1;
   return std::ranges::any_of(
       choose_recipe(planning, shape).portfolio.candidates,

@@ -1,6 +1,7 @@
 #include "pipeline/plan/learners.h"
 
 #include <algorithm>
+#include <array>
 #include <optional>
 #include <utility>
 
@@ -59,13 +60,32 @@ bool uses_networks(const TrainingOptions& options) {
   return options.learners.empty() || options.learners.contains("mlp");
 }
 
-/// Returns a random variation of a head, or of a network for text.
-ml::TrainingConfig varied_network(ml::TrainingConfig rule, std::uint32_t number) {
+constexpr std::array kVariedOptions = {"eta", "dropout", "weight-decay"};
+
+/// Returns a random variation of a head, or of a network for text, that keeps the user's options.
+ml::TrainingConfig varied_network(const ml::TrainingConfig& first,
+                                  const TrainingOptions& options,
+                                  std::uint32_t number) {
   ml::SplitMix64 random(ml::SplitMix64(number).next());
+  ml::TrainingConfig rule = first;
   rule.learning_rate *= ml::draw_log_uniform(random, 0.4, 2.5);
   rule.dropout = ml::draw_one_of(random, {0.1, 0.3, 0.5});
   rule.weight_decay = ml::draw_one_of(random, {0.01, 0.1, 1.0});
+  for (const char* const name : kVariedOptions) {
+    if (const ml::Hyperparameter* const parameter = ml::find_hyperparameter(name);
+        options.values.contains(ml::api_name(name))) {
+      parameter->set(rule, parameter->get(first));
+    }
+  }
   return rule;
+}
+
+bool can_vary_networks(const DataShape& data, const TrainingOptions& options) {
+  const auto is_fixed = [&](const char* name) {
+    return options.values.contains(ml::api_name(name));
+  };
+  return uses_networks(options) && options.rule.activation != ml::Activation::kMlPy &&
+         (has_table_columns(data) || !std::ranges::all_of(kVariedOptions, is_fixed));
 }
 
 }  // namespace
@@ -103,8 +123,12 @@ std::vector<ml::LearnerPtr> further_learners(const DataShape& data,
                                              const ml::TrainingConfig& first,
                                              std::span<const ml::LearnerPtr> listed) {
   const std::uint32_t count = further_candidate_count(data, options);
-  const bool adds_networks = uses_networks(options) && first.activation != ml::Activation::kMlPy;
+  const bool adds_networks = can_vary_networks(data, options);
   const bool adds_trees = uses_trees(data, options) && training_shard_count(data, options) == 1;
+  if (!adds_networks && !adds_trees && options.search.value_or(0) > 0) {
+    throw invalid_option(options.budget.count() > 0 ? "budget" : "search",
+                         "has no further candidates to try with these options; omit it");
+  }
   std::vector<ml::LearnerPtr> learners;
   for (std::uint32_t number = 0; learners.size() < count && (adds_networks || adds_trees);
        ++number) {
@@ -121,7 +145,7 @@ std::vector<ml::LearnerPtr> further_learners(const DataShape& data,
                                     ? make_candidate(std::get<NetworkRecipe>(recipe),
                                                      number % 2 == 0 ? without_text(data) : data,
                                                      options)
-                                    : varied_network(first, number);
+                                    : varied_network(first, options, number);
       rule.members = first.members;
       learners.push_back(std::make_shared<const ml::MlpLearner>(std::move(rule)));
     }

@@ -24,7 +24,7 @@ void check_learners(const DataShape& data, const TrainingOptions& options);
 [[nodiscard]] Diagnostics limit_parameters(ml::Portfolio& portfolio);
 
 /// Returns the further candidates of ladder.h that suit the job and are not yet `listed`, with the
-/// folds of its `first` network.
+/// folds of its `first` network. Throws Error(kInvalidInput) if a search or a budget finds none.
 [[nodiscard]] std::vector<ml::LearnerPtr> further_learners(const DataShape& data,
                                                            const TrainingOptions& options,
                                                            const ml::TrainingConfig& first,

@@ -27,6 +27,9 @@ const slowRefetch = (job: Job) => ({ topic: "jobs", key: job.job_id, pause: 1000
 
 const jobUrl = (job: Job, part: string) => `/api/v1/jobs/${encodeURIComponent(job.job_id)}/${part}`;
 
+const CANCEL_QUESTION =
+  "Cancel this job? It cannot be resumed, but you can download any model that it has trained so far.";
+
 function Controls({ job }: Props) {
   const { act, error } = useAction();
   const command = (verb: "pause" | "resume" | "cancel") =>
@@ -56,9 +59,7 @@ function Controls({ job }: Props) {
       ) : (
         <>
           <button onClick={() => command(isPaused ? "resume" : "pause")}>{isPaused ? "Resume" : "Pause"}</button>
-          <button onClick={() => confirm("Cancel this job? A cancelled job cannot be resumed.") && command("cancel")}>
-            Cancel
-          </button>
+          <button onClick={() => confirm(CANCEL_QUESTION) && command("cancel")}>Cancel</button>
         </>
       )}
       <ErrorMessage error={error} />

@@ -46,8 +46,7 @@ class MlpLearner final : public Learner {
   TrainingConfig config_;
 };
 
-/// Returns a portfolio of MLPs, with the seed and the search size of the first. Throws like
-/// check_config().
+/// Returns a portfolio of MLPs, with the seed of the first. Throws like check_config().
 [[nodiscard]] Portfolio mlp_portfolio(std::span<const TrainingConfig> configs);
 
 }  // namespace gradmill::ml
