@@ -1,5 +1,7 @@
+#include <algorithm>
 #include <chrono>
 #include <cmath>
+#include <ranges>
 #include <string>
 #include <vector>
 
@@ -257,7 +259,8 @@ TEST_F(Ensembles, TheLastStageFollowsFromAllPilotsAndSurvivesRestarts) {
   resume();
   EXPECT_EQ(tasks.size(), 2U + 3);  // The best listed candidate, and the further one.
   EXPECT_EQ(spec_of(3), (ml::FitSpec{.candidate = 2, .fold = 1}));
-  EXPECT_EQ(spec_of(5), (ml::FitSpec{.candidate = 6}));
+  EXPECT_EQ(std::ranges::count(tasks | std::views::keys, 1U, &TaskKey::step), 2)
+      << "the further candidate waits for every other fit";
   EXPECT_EQ(reports.at(2).tasks.at(0).candidate, 2U);
 }
 

@@ -30,8 +30,7 @@ std::vector<NetworkRecipe> default_classifiers(const DataShape& data) {
 
 /// Many classes need width, and gain from label smoothing. The temperature restores calibration.
 std::vector<NetworkRecipe> default_classifiers_of_many_classes(const DataShape& data) {
-  const std::uint32_t width = data.rows >= kRowsOfTinyTable ? 256 : 128;
-  const NetworkRecipe periodic = {.hidden = {width, width},
+  const NetworkRecipe periodic = {.hidden = {256, 256},
                                   .steps = 1400,
                                   .rate_factor = 2.5,
                                   .dropout = 0.1,
@@ -98,28 +97,35 @@ NetworkRecipe binned_network(const DataShape& data) {
           .embeds_categories = true};
 }
 
-/// A small network for large tables that shrinks useless inputs.
-const NetworkRecipe kSelectiveNetwork = {.hidden = {64, 64},
-                                         .epochs = 12 * 0.6,
-                                         .rate_factor = 1,
-                                         .input_l1 = 0.1,
-                                         .input_scale_rate = 0.06,
-                                         .has_bins = true,
-                                         .statistics = kOfCrosses,
-                                         .embeds_categories = true};
+/// A small binned network that shrinks useless inputs.
+NetworkRecipe selective_network(const DataShape& data) {
+  return {.hidden = {64, 64},
+          .epochs = standard_epochs(data.rows) * 0.6,
+          .rate_factor = 1,
+          .input_l1 = 0.1,
+          .input_scale_rate = 0.06,
+          .relevance_power = has_many_columns(data) ? 1.0 : 0.0,
+          .has_bins = true,
+          .statistics = kOfCrosses,
+          .embeds_categories = true};
+}
+
+/// The selective network that is compared with a binned one.
+NetworkRecipe selective_alternative(const DataShape& data) {
+  NetworkRecipe network = selective_network(data);
+  network.loss = NetworkRecipe::kOtherDeviance;
+  if (ml::has_classes(data.objective)) {
+    network.hidden = {128, 64};
+    network.dropout = 0.15;
+    network.embeds_categories = false;
+  }
+  return network;
+}
 
 /// With many rows, bins validate better than periodic embeddings.
 std::vector<NetworkRecipe> default_networks_of_large_table(const DataShape& data) {
   NetworkRecipe binned = binned_network(data);
-  NetworkRecipe selective = kSelectiveNetwork;
-  selective.loss = NetworkRecipe::kOtherDeviance;
-  if (ml::has_classes(data.objective)) {
-    selective.hidden = {128, 64};
-    selective.dropout = 0.15;
-    selective.embeds_categories = false;
-  } else {
-    binned.dropout = 0.05;
-  }
+  binned.dropout = ml::has_classes(data.objective) ? binned.dropout : 0.05;
   const NetworkRecipe smooth = {.hidden = {128, 64},
                                 .epochs = 24,
                                 .rate_factor = 1,
@@ -130,7 +136,7 @@ std::vector<NetworkRecipe> default_networks_of_large_table(const DataShape& data
                                 .embeds_categories = true,
                                 .embeds_codes = true,
                                 .loss = NetworkRecipe::kSquaredError};
-  std::vector networks = {binned, selective, smooth};
+  std::vector networks = {binned, selective_alternative(data), smooth};
   if (data.cross_inputs > data.single_inputs) {
     // Statistics are noisy, and distract a network from an interaction that it can learn exactly.
     networks.emplace_back(binned).statistics = kOfSingleColumns;
@@ -326,16 +332,15 @@ NetworkRecipe fast_network(const DataShape& data) {
     network.statistics = kOfCrosses;
     return network;
   }
-  if (is_large(data)) {
-    return kSelectiveNetwork;
+  if (is_large(data) || ml::has_classes(data.objective)) {
+    return selective_network(data);
   }
-  const bool has_classes = ml::has_classes(data.objective);
   return {.hidden = {64, 64},
           .steps = 450,
-          .rate_factor = has_classes ? 2 : 1.5,
-          .dropout = has_classes ? 0.05 : 0,
-          .input_l1 = has_classes ? 0.08 : 0.03,
-          .relevance_power = has_classes ? 1 : 0.5,
+          .rate_factor = 1.5,
+          .dropout = 0,
+          .input_l1 = 0.03,
+          .relevance_power = 0.5,
           .statistics = kOfCrosses,
           .embeds_categories = true};
 }
@@ -361,10 +366,16 @@ std::vector<NetworkRecipe> default_networks(const DataShape& data) {
   if (is_large(data)) {
     return default_networks_of_large_table(data);
   }
-  std::vector<NetworkRecipe> networks = !ml::has_classes(data.objective) ? default_regressors()
-                                        : data.outputs > ml::kCrossLabelsMax
-                                            ? default_classifiers_of_many_classes(data)
-                                            : default_classifiers(data);
+  std::vector<NetworkRecipe> networks;
+  if (!ml::has_classes(data.objective)) {
+    networks = default_regressors();
+  } else if (data.rows < kRowsOfTinyTable) {  // Periodic embeddings overfit so few class labels.
+    networks = {single_network(data), selective_alternative(data)};
+  } else if (data.outputs > ml::kCrossLabelsMax) {
+    networks = default_classifiers_of_many_classes(data);
+  } else {
+    networks = default_classifiers(data);
+  }
   const bool has_choice = data.targets.is_skewed || data.targets.spans_magnitudes ||
                           has_many_columns(data) || data.single_inputs > 0;
   if (data.rows < kRowsOfTinyTable && !has_choice) {
