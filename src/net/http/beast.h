@@ -1,6 +1,9 @@
 // Configures and includes Boost.Beast. It is slow to compile, so only this directory uses it.
 #pragma once
 
+// Debian 12's Beast uses std::aligned_storage, which C++23 deprecates.
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
 #include <boost/version.hpp>
 
 // Since Boost 1.81, Beast's string_view converts to and from the standard one.
@@ -14,6 +17,7 @@
 #include <boost/beast/core/flat_buffer.hpp>
 #include <boost/beast/http/basic_parser.hpp>
 #include <boost/beast/websocket/stream.hpp>
+#pragma GCC diagnostic pop
 
 namespace gradmill::http {
 
