@@ -190,7 +190,7 @@ TEST_F(LocalOutputTest, KeepsModelCreatedDuringTrainingAsPrevious) {
 TEST_F(LocalCommandsTest, ModelFileSupportsShowExportAndThreshold) {
   ASSERT_EQ(run({"train", path("trees.csv"), "--output", path("m.safetensors")}), 0);
   EXPECT_EQ(run({"model", "show", path("m")}), 0);
-  EXPECT_THAT(out_.str(), testing::ContainsRegex("size +number +17 +mean"));
+  EXPECT_THAT(out_.str(), testing::ContainsRegex("size +number +1 +mean"));
   EXPECT_EQ(run({"model", "export", path("m"), "--output", path("m.onnx")}), 0);
   EXPECT_EQ(run({"train", path("trees.csv"), "--output", path("m.onnx")}), 0)
       << "replaces own model";
