@@ -193,12 +193,15 @@ TEST(Recipe, ReportsCandidatesBeyondTheParameterLimit) {
   ml::TrainingConfig large = first_candidate(job);
   large.topology.units = {large.topology.features(), 4096, 4096, large.topology.outputs()};
   const ml::LearnerPtr small = job.specification.learner();
-  ml::Portfolio portfolio = {.candidates = {small, small, small}, .further = 2};
-  EXPECT_TRUE(limit_parameters(portfolio).empty());
+  EnsembleRecipe recipe = {{.candidates = {small, small, small}, .further = 2}};
+  ml::Portfolio& portfolio = recipe.portfolio;
+  recipe.candidates.resize(3);
+  EXPECT_TRUE(limit_parameters(recipe).empty());
+  recipe.candidates.resize(9);
   portfolio.candidates.insert(
       portfolio.candidates.begin() + 1, 6, std::make_shared<ml::MlpLearner>(large));
   portfolio.further += 6;
-  EXPECT_THAT(limit_parameters(portfolio).at(0).message, testing::HasSubstr("of 9 candidates"));
+  EXPECT_THAT(limit_parameters(recipe).at(0).message, testing::HasSubstr("of 9 candidates"));
   EXPECT_EQ(portfolio.listed(), 1U);
   EXPECT_EQ(portfolio.candidates.back(), small);
 }

@@ -6,7 +6,9 @@
 #include <vector>
 
 #include "ml/crosses/cross.h"
+#include "ml/hyperparameters.h"
 #include "ml/learners/mlp/growth.h"
+#include "ml/numerics/random_draws.h"
 #include "pipeline/plan/metric_choice.h"
 
 namespace gradmill::pipeline {
@@ -57,10 +59,28 @@ class CandidateBuilder {
     rule_.members = static_cast<std::uint32_t>(
         std::min<std::size_t>({rule_.members, data_.rows, data_.folds_max}));
     set_topology(recipe.hidden);
+    if (recipe.variation > 0) {
+      vary(recipe.variation - 1);
+    }
     return rule_;
   }
 
  private:
+  /// Redraws those of kVariedOptions that the user has not set.
+  void vary(std::uint32_t seed) {
+    const ml::TrainingConfig before = rule_;
+    ml::SplitMix64 random(ml::SplitMix64(seed).next());
+    rule_.learning_rate *= ml::draw_log_uniform(random, 0.4, 2.5);
+    rule_.dropout = ml::draw_one_of(random, {0.1, 0.3, 0.5});
+    rule_.weight_decay = ml::draw_one_of(random, {0.01, 0.1, 1.0});
+    for (const char* const name : kVariedOptions) {
+      if (const ml::Hyperparameter* const parameter = ml::find_hyperparameter(name);
+          options_.values.contains(ml::api_name(name))) {
+        parameter->set(rule_, parameter->get(before));
+      }
+    }
+  }
+
   void set_inputs(const NetworkRecipe& recipe) {
     ml::InputLayout& inputs = rule_.inputs;
     inputs.cross_inputs = cross_inputs_for(recipe.statistics, data_);
@@ -191,7 +211,7 @@ class CandidateBuilder {
 ml::TrainingConfig make_candidate(const NetworkRecipe& recipe,
                                   const DataShape& data,
                                   const TrainingOptions& options) {
-  return CandidateBuilder(data, options).make(recipe);
+  return CandidateBuilder(recipe.reads_text ? data : without_text(data), options).make(recipe);
 }
 
 std::size_t count_fields(const ml::InputLayout& layout, InputEncoding encoding) {

@@ -2,6 +2,8 @@
 // experiments behind their hyperparameters.
 #pragma once
 
+#include <array>
+
 #include "pipeline/plan/ladder.h"
 #include "pipeline/plan/recipe.h"
 
@@ -16,6 +18,8 @@ inline constexpr std::size_t kRowsToGrow = 5000;
 /// With more rows, fits get fewer epochs and larger batches, and grow gradually.
 inline constexpr std::size_t kRowsOfLargeTable = 100'000;
 inline constexpr double kEmbeddingRate = 0.1;
+/// The hyperparameters that NetworkRecipe::variation changes.
+inline constexpr std::array kVariedOptions = {"eta", "dropout", "weight-decay"};
 
 [[nodiscard]] inline bool is_large(const DataShape& data) { return data.rows > kRowsOfLargeTable; }
 

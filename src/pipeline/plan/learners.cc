@@ -1,18 +1,17 @@
 #include "pipeline/plan/learners.h"
 
 #include <algorithm>
-#include <array>
 #include <optional>
 #include <utility>
 
 #include <fmt/core.h>
-#include <nlohmann/json.hpp>
 
 #include "base/error.h"
+#include "ml/config_check.h"
 #include "ml/hyperparameters.h"
+#include "ml/learners/mlp/growth.h"
 #include "ml/learners/mlp/mlp_learner.h"
 #include "ml/learners/trees/tree_learner.h"
-#include "ml/numerics/random_draws.h"
 #include "pipeline/plan/candidates.h"
 #include "pipeline/plan/tree_candidates.h"
 
@@ -60,26 +59,6 @@ bool uses_networks(const TrainingOptions& options) {
   return options.learners.empty() || options.learners.contains("mlp");
 }
 
-constexpr std::array kVariedOptions = {"eta", "dropout", "weight-decay"};
-
-/// Returns a random variation of a head, or of a network for text, that keeps the user's options.
-ml::TrainingConfig varied_network(const ml::TrainingConfig& first,
-                                  const TrainingOptions& options,
-                                  std::uint32_t number) {
-  ml::SplitMix64 random(ml::SplitMix64(number).next());
-  ml::TrainingConfig rule = first;
-  rule.learning_rate *= ml::draw_log_uniform(random, 0.4, 2.5);
-  rule.dropout = ml::draw_one_of(random, {0.1, 0.3, 0.5});
-  rule.weight_decay = ml::draw_one_of(random, {0.01, 0.1, 1.0});
-  for (const char* const name : kVariedOptions) {
-    if (const ml::Hyperparameter* const parameter = ml::find_hyperparameter(name);
-        options.values.contains(ml::api_name(name))) {
-      parameter->set(rule, parameter->get(first));
-    }
-  }
-  return rule;
-}
-
 bool can_vary_networks(const DataShape& data, const TrainingOptions& options) {
   const auto is_fixed = [&](const char* name) {
     return options.values.contains(ml::api_name(name));
@@ -102,26 +81,43 @@ void check_learners(const DataShape& data, const TrainingOptions& options) {
   }
 }
 
-std::vector<ml::LearnerPtr> choose_learners(const DataShape& data,
-                                            const TrainingOptions& options,
-                                            std::uint32_t folds,
-                                            std::span<const ml::TrainingConfig> networks) {
-  std::vector<ml::LearnerPtr> learners;
-  if (uses_networks(options)) {
-    learners = ml::mlp_portfolio(networks).candidates;
+ml::LearnerPtr make_learner(const Candidate& candidate,
+                            const DataShape& data,
+                            const TrainingOptions& options,
+                            std::uint32_t folds) {
+  if (const auto* const trees = std::get_if<TreeRecipe>(&candidate.recipe)) {
+    return std::make_shared<const ml::TreeLearner>(make_trees(*trees, data, options, folds));
   }
-  if (uses_trees(data, options)) {
-    for (ml::TreeConfig& config : tree_candidates(data, options, folds)) {
-      learners.push_back(std::make_shared<const ml::TreeLearner>(std::move(config)));
-    }
+  ml::TrainingConfig rule =
+      make_candidate(std::get<NetworkRecipe>(candidate.recipe), data, options);
+  rule.members = folds;
+  for (std::uint32_t step = 0; step < candidate.growth_steps; ++step) {
+    rule = candidate.grows_gradually ? ml::widened_config(rule) : ml::grown_config(rule);
   }
-  return learners;
+  ml::check_config(rule);
+  return std::make_shared<const ml::MlpLearner>(std::move(rule));
 }
 
-std::vector<ml::LearnerPtr> further_learners(const DataShape& data,
-                                             const TrainingOptions& options,
-                                             const ml::TrainingConfig& first,
-                                             std::span<const ml::LearnerPtr> listed) {
+std::vector<Candidate> listed_candidates(const DataShape& data,
+                                         const TrainingOptions& options,
+                                         std::span<const NetworkRecipe> networks) {
+  std::vector<Candidate> candidates;
+  for (const NetworkRecipe& network :
+       networks.first(uses_networks(options) ? networks.size() : 0)) {
+    candidates.push_back({network});
+  }
+  if (uses_trees(data, options)) {
+    for (const TreeRecipe& trees : default_trees(data, options)) {
+      candidates.push_back({trees});
+    }
+  }
+  return candidates;
+}
+
+std::vector<Candidate> further_candidates(const DataShape& data,
+                                          const TrainingOptions& options,
+                                          const NetworkRecipe& first,
+                                          std::span<const Candidate> listed) {
   const std::uint32_t count = further_candidate_count(data, options);
   const bool adds_networks = can_vary_networks(data, options);
   const bool adds_trees = uses_trees(data, options) && training_shard_count(data, options) == 1;
@@ -129,52 +125,51 @@ std::vector<ml::LearnerPtr> further_learners(const DataShape& data,
     throw invalid_option(options.budget.count() > 0 ? "budget" : "search",
                          "has no further candidates to try with these options; omit it");
   }
-  std::vector<ml::LearnerPtr> learners;
-  for (std::uint32_t number = 0; learners.size() < count && (adds_networks || adds_trees);
+  std::vector<Candidate> candidates;
+  for (std::uint32_t number = 0; candidates.size() < count && (adds_networks || adds_trees);
        ++number) {
-    const CandidateRecipe recipe = further_candidate(data, number);
-    if (const auto* const trees = std::get_if<TreeRecipe>(&recipe);
-        trees != nullptr && adds_trees) {
-      const ml::LearnerPtr learner =
-          std::make_shared<const ml::TreeLearner>(make_trees(*trees, data, options, first.members));
-      if (!std::ranges::contains(listed, learner->settings(), &ml::Learner::settings)) {
-        learners.push_back(learner);
-      }
-    } else if (trees == nullptr && adds_networks) {
-      ml::TrainingConfig rule = has_table_columns(data)
-                                    ? make_candidate(std::get<NetworkRecipe>(recipe),
-                                                     number % 2 == 0 ? without_text(data) : data,
-                                                     options)
-                                    : varied_network(first, options, number);
-      rule.members = first.members;
-      learners.push_back(std::make_shared<const ml::MlpLearner>(std::move(rule)));
+    Candidate candidate = {further_candidate(data, number)};
+    auto* const network = std::get_if<NetworkRecipe>(&candidate.recipe);
+    if (network != nullptr && has_table_columns(data)) {
+      network->reads_text = number % 2 == 1;
+    } else if (network != nullptr) {  // The portfolio does not suit a head, or text alone.
+      *network = first;
+      network->variation = number + 1;
+    }
+    if (network != nullptr
+            ? adds_networks
+            : adds_trees && !std::ranges::contains(listed, candidate.text(), &Candidate::text)) {
+      candidates.push_back(std::move(candidate));
     }
   }
-  return learners;
+  return candidates;
 }
 
-Diagnostics limit_parameters(ml::Portfolio& portfolio) {
-  std::vector<ml::LearnerPtr> kept;
-  std::uint32_t further = 0;
+Diagnostics limit_parameters(EnsembleRecipe& recipe) {
+  const EnsembleRecipe all = recipe;
+  ml::Portfolio& portfolio = recipe.portfolio;
+  portfolio.candidates.clear();
+  portfolio.further = 0;
+  recipe.candidates.clear();
   std::uint64_t parameters = 0;
-  for (std::size_t n = 0; n < portfolio.candidates.size(); ++n) {
-    const std::uint64_t own = portfolio.candidates[n]->cost(1).parameters * portfolio.members();
+  for (std::size_t n = 0; n < all.candidates.size(); ++n) {
+    const ml::LearnerPtr& learner = all.portfolio.candidates[n];
+    const std::uint64_t own = learner->cost(1).parameters * all.portfolio.members();
     if (n == 0 || parameters + own <= ml::kParametersMax) {
       parameters += own;
-      further += n < portfolio.listed() ? 0U : 1U;
-      kept.push_back(portfolio.candidates[n]);
+      portfolio.further += n < all.portfolio.listed() ? 0U : 1U;
+      portfolio.candidates.push_back(learner);
+      recipe.candidates.push_back(all.candidates[n]);
     }
   }
-  const std::size_t count = std::exchange(portfolio.candidates, kept).size();
-  portfolio.further = further;
-  if (kept.size() == count) {
+  if (recipe.candidates.size() == all.candidates.size()) {
     return {};
   }
   return {{.code = "candidates_skipped",
            .message = fmt::format(
                "trying only {} of {} candidates, because a model can have at most {} parameters",
-               kept.size(),
-               count,
+               recipe.candidates.size(),
+               all.candidates.size(),
                ml::kParametersMax)}};
 }
 

@@ -12,25 +12,31 @@ namespace gradmill::pipeline {
 /// ignore one of its options.
 void check_learners(const DataShape& data, const TrainingOptions& options);
 
-/// Returns the candidates of an ensemble with `folds` folds: its `networks`, trees, or both.
-[[nodiscard]] std::vector<ml::LearnerPtr> choose_learners(
-    const DataShape& data,
-    const TrainingOptions& options,
-    std::uint32_t folds,
-    std::span<const ml::TrainingConfig> networks);
+/// Applies a candidate to a table with `folds` folds. Throws Error(kInvalidInput) if a value of the
+/// candidate is out of range.
+[[nodiscard]] ml::LearnerPtr make_learner(const Candidate& candidate,
+                                          const DataShape& data,
+                                          const TrainingOptions& options,
+                                          std::uint32_t folds);
 
-/// Drops the later candidates with which a model would exceed the parameter
-/// limit, as it can with very large vocabularies. Returns a note if it drops any.
-[[nodiscard]] Diagnostics limit_parameters(ml::Portfolio& portfolio);
+/// Returns the candidates that the pilot fits compare: the `networks`, trees, or both.
+[[nodiscard]] std::vector<Candidate> listed_candidates(const DataShape& data,
+                                                       const TrainingOptions& options,
+                                                       std::span<const NetworkRecipe> networks);
 
-/// Returns the further candidates of ladder.h that suit the job and are not yet `listed`, with the
-/// folds of its `first` network. Throws Error(kInvalidInput) if a search or a budget finds none.
-[[nodiscard]] std::vector<ml::LearnerPtr> further_learners(const DataShape& data,
-                                                           const TrainingOptions& options,
-                                                           const ml::TrainingConfig& first,
-                                                           std::span<const ml::LearnerPtr> listed);
+/// Returns the further candidates of ladder.h that suit the job and are not yet `listed`. Without
+/// table columns, they vary the `first` network. Throws Error(kInvalidInput) if a search or a
+/// budget finds none.
+[[nodiscard]] std::vector<Candidate> further_candidates(const DataShape& data,
+                                                        const TrainingOptions& options,
+                                                        const NetworkRecipe& first,
+                                                        std::span<const Candidate> listed);
 
-/// Reports what choose_learners() leaves out.
+/// Drops the later candidates with which a model would exceed the parameter limit, as it can with
+/// very large vocabularies. Returns a note if it drops any.
+[[nodiscard]] Diagnostics limit_parameters(EnsembleRecipe& recipe);
+
+/// Reports what listed_candidates() leaves out.
 [[nodiscard]] Diagnostics learner_notes(const DataShape& data, const TrainingOptions& options);
 
 }  // namespace gradmill::pipeline

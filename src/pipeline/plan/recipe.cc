@@ -28,28 +28,26 @@ bool may_compare_candidates(const DataShape& data, const TrainingOptions& option
 }
 
 /// Returns the networks that the pilot fits compare.
-std::vector<ml::TrainingConfig> listed_networks(const DataShape& data,
-                                                const TrainingOptions& options) {
+std::vector<NetworkRecipe> listed_networks(const DataShape& data, const TrainingOptions& options) {
   const NetworkRecipe for_text = text_network(data, options.effort);
   if (has_only_text(data)) {
-    return {make_candidate(for_text, data, options)};
+    return {for_text};
   }
   if (options.effort == Effort::kFast) {
-    return {make_candidate(fast_network(data), data, options)};
+    return {fast_network(data)};
   }
   if (!may_compare_candidates(data, options)) {
-    return {make_candidate(single_network(data), data, options)};
+    return {single_network(data)};
   }
   // Text that is only noise, such as names, is easily overfitted, so most candidates ignore text.
-  const DataShape plain = without_text(data);
-  std::vector<ml::TrainingConfig> rules;
-  for (const NetworkRecipe& network : default_networks(data)) {
-    rules.push_back(make_candidate(network, rules.size() == 1 ? data : plain, options));
+  std::vector<NetworkRecipe> networks = default_networks(data);
+  for (std::size_t n = 0; n < networks.size(); ++n) {
+    networks[n].reads_text = n == 1;
   }
-  if (plain.inputs != data.inputs) {
-    rules.push_back(make_candidate(for_text, data, options));
+  if (count_fields(data.inputs, ml::InputEncoding::kBag) > 0) {
+    networks.push_back(for_text);
   }
-  return rules;
+  return networks;
 }
 
 /// Compares the candidates on a few folds, and then trains the useful ones on all. Costly
@@ -211,18 +209,28 @@ ml::OutputTransform default_output(const DataShape& data, const TrainingOptions&
 }
 
 EnsembleRecipe ensemble_recipe(const DataShape& data, const TrainingOptions& options) {
-  std::vector<ml::TrainingConfig> rules = listed_networks(data, options);
+  const std::vector<NetworkRecipe> networks = listed_networks(data, options);
+  std::vector<ml::TrainingConfig> rules;
+  for (const NetworkRecipe& network : networks) {
+    rules.push_back(make_candidate(network, data, options));
+  }
   check_network_size(rules.front());
 
   ml::Portfolio portfolio = is_large(data) ? large_table_portfolio(data, options, rules)
                                            : small_table_portfolio(data, rules);
   portfolio.is_temporal = !options.columns.time.empty();
-  portfolio.candidates = choose_learners(data, options, rules.front().members, rules);
-  const std::vector<ml::LearnerPtr> further =
-      further_learners(data, options, rules.front(), portfolio.candidates);
-  portfolio.candidates.append_range(further);
+  std::vector<Candidate> candidates = listed_candidates(data, options, networks);
+  const std::vector<Candidate> further =
+      further_candidates(data, options, networks.front(), candidates);
+  candidates.append_range(further);
   portfolio.further = static_cast<std::uint32_t>(further.size());
-  return {std::move(portfolio), std::move(rules), training_shard_count(data, options)};
+  for (const Candidate& candidate : candidates) {
+    portfolio.candidates.push_back(make_learner(candidate, data, options, rules.front().members));
+  }
+  return {std::move(portfolio),
+          std::move(rules),
+          training_shard_count(data, options),
+          std::move(candidates)};
 }
 
 std::size_t training_shard_count(const DataShape& data, const TrainingOptions& options) {

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "pipeline/options/training_options.h"
+#include "pipeline/plan/candidate_recipe.h"
 #include "protocol/job_specification.h"
 #include "table/encode/encoder.h"
 
@@ -77,6 +78,7 @@ struct EnsembleRecipe {
   ml::Portfolio portfolio;                     ///< Without a goal and standardization.
   std::vector<ml::TrainingConfig> networks{};  ///< Those that suit the data, even if unused.
   std::size_t shards = 1;  ///< The training shards. If there are several, each fit runs in rounds.
+  std::vector<Candidate> candidates{};  ///< Describes each of the portfolio's candidates.
 };
 
 /// Chooses the candidates of an ensemble, and how they are compared. Hyperparameters that the user

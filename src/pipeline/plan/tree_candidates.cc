@@ -12,28 +12,30 @@ using ml::InputEncoding;
 
 /// Large vocabularies get target statistics. Any other category is an ordinal number, which is as
 /// accurate as one-hot inputs and faster.
-ml::InputLayout tree_layout(const DataShape& data) {
+ml::InputLayout tree_layout(const TreeRecipe& recipe, const DataShape& data) {
   ml::InputLayout layout = data.inputs;
   for (ml::InputField& field : layout.fields) {
     field.edges.clear();
   }
   recode_fields(layout, InputEncoding::kBag, InputEncoding::kIgnored);
   recode_fields(layout, InputEncoding::kCode, InputEncoding::kIgnored);
-  recode_fields(layout, InputEncoding::kOneHot, InputEncoding::kDense);
+  if (!recipe.is_one_hot) {
+    recode_fields(layout, InputEncoding::kOneHot, InputEncoding::kDense);
+  }
   recode_fields(layout,
                 InputEncoding::kEmbedding,
                 data.category_inputs > 0 ? InputEncoding::kIgnored : InputEncoding::kDense);
-  // Given few rows, trees find the informative values of a number better than its statistics do.
-  layout.cross_inputs = is_large(data) ? data.cross_inputs : data.category_inputs;
+  // Trees have no other view of a large vocabulary.
+  layout.cross_inputs = std::max(data.category_inputs, cross_inputs_for(recipe.statistics, data));
   return layout;
 }
 
-/// Returns the inputs of `layout` that tell the time. With fine bins, trees would memorise
-/// episodes, and then apply the last of them to the future.
-std::vector<std::uint32_t> time_inputs(const DataShape& data, const ml::InputLayout& layout) {
+/// Returns the inputs of `layout` that hold the values at these positions of a compact row.
+std::vector<std::uint32_t> inputs_at(std::span<const std::size_t> positions,
+                                     const ml::InputLayout& layout) {
   const std::vector<ml::FieldOffsets> offsets = layout.offsets();
   std::vector<std::uint32_t> inputs;
-  for (const std::size_t value : data.time_values) {
+  for (const std::size_t value : positions) {
     const ml::FieldOffsets& field =
         *std::prev(std::ranges::upper_bound(offsets, value, {}, &ml::FieldOffsets::value));
     inputs.push_back(static_cast<std::uint32_t>(field.input + value - field.value));
@@ -46,26 +48,6 @@ void set_rounds(ml::TreeConfig& config, std::uint32_t rounds) {
   config.rounds = rounds;
   config.learning_rate = std::min(0.3, 40.0 / rounds);
   config.patience = std::clamp(rounds / 12, 16U, 64U);
-}
-
-ml::TreeConfig standard_trees(const DataShape& data,
-                              const TrainingOptions& options,
-                              std::uint32_t folds) {
-  const ml::OutputTransform output = default_output(data, options);
-  ml::TreeConfig config = {
-      {data.objective, data.features, data.outputs, data.targets.is_multi_label, output.lowest},
-      folds,
-      options.rule.seed,
-      tree_layout(data),
-      output};
-  const std::uint32_t trees = ml::trees_per_round(config.problem);
-  config.coarse_inputs = time_inputs(data, config.inputs);
-  set_rounds(config, std::clamp(1536 / trees, 64U, 512U));
-  // The members draw different rows, so together they learn from all.
-  config.rows_max = is_large(data) ? UINT32_MAX : std::max(25'000U, 100'000 / trees);
-  // In a small table, searching the bins takes more time than filling them.
-  config.bins = count_fields(config.inputs, InputEncoding::kNumber) > 20 ? 63 : 255;
-  return config;
 }
 
 /// Validation decides how deep and how many the trees become; see ml::trees_in_rounds().
@@ -100,43 +82,49 @@ ml::TreeConfig make_trees(const TreeRecipe& recipe,
                           const DataShape& data,
                           const TrainingOptions& options,
                           std::uint32_t folds) {
-  ml::TreeConfig config = standard_trees(data, options, folds);
-  for (std::size_t n = 0; n < data.inputs.fields.size() && recipe.is_one_hot; ++n) {
-    if (data.inputs.fields[n].encoding == InputEncoding::kOneHot) {
-      config.inputs.fields[n].encoding = InputEncoding::kOneHot;
-    }
-  }
-  // Trees have no other view of a large vocabulary.
-  config.inputs.cross_inputs =
-      std::max(data.category_inputs, cross_inputs_for(recipe.statistics, data));
-  config.coarse_inputs = time_inputs(data, config.inputs);
-  set_rounds(config, static_cast<std::uint32_t>(config.rounds * recipe.rounds_factor));
+  const ml::OutputTransform output = default_output(data, options);
+  ml::TreeConfig config = {
+      {data.objective, data.features, data.outputs, data.targets.is_multi_label, output.lowest},
+      folds,
+      options.rule.seed,
+      tree_layout(recipe, data),
+      output};
+  const std::uint32_t trees = ml::trees_per_round(config.problem);
+  // With fine bins of the time, trees would memorise episodes, and apply the last to the future.
+  config.coarse_inputs = inputs_at(data.time_values, config.inputs);
+  set_rounds(
+      config,
+      static_cast<std::uint32_t>(std::clamp(1536 / trees, 64U, 512U) * recipe.rounds_factor));
+  // The members draw different rows, so together they learn from all.
+  config.rows_max = is_large(data) ? UINT32_MAX : std::max(25'000U, 100'000 / trees);
+  // In a small table, searching the bins takes more time than filling them.
+  const std::uint32_t bins = count_fields(config.inputs, InputEncoding::kNumber) > 20 ? 63 : 255;
+  config.bins = recipe.bins > 0 ? recipe.bins : bins;
   config.depth = recipe.depth;
   config.column_fraction = recipe.column_fraction;
   config.row_fraction = recipe.row_fraction;
   config.min_child_weight = recipe.min_child_weight;
   config.l2 = recipe.l2;
-  config.bins = recipe.bins;
-  config.nodes_max /= 2;  // Leaves room in the model for many candidates.
-  return config;
+  config.nodes_max = recipe.nodes_max;
+  return training_shard_count(data, options) > 1 ? sharded_trees(config, options.is_thorough())
+                                                 : config;
 }
 
-std::vector<ml::TreeConfig> tree_candidates(const DataShape& data,
-                                            const TrainingOptions& options,
-                                            std::uint32_t folds) {
-  const bool is_accurate = options.is_thorough();
-  std::vector configs = {standard_trees(data, options, folds)};
-  if (ml::TreeConfig& config = configs.front(); training_shard_count(data, options) > 1) {
-    config = sharded_trees(config, is_accurate);
-  }
+std::vector<TreeRecipe> default_trees(const DataShape& data, const TrainingOptions& options) {
+  // Given few rows, trees find the informative values of a number better than its statistics do.
+  const TreeRecipe standard = {
+      .bins = 0,
+      .statistics = is_large(data) ? Statistics::kOfCrosses : Statistics::kOfCategories,
+      .nodes_max = 250'000};
+  std::vector recipes = {standard};
   if (compares_crosses(data)) {
-    configs.emplace_back(ml::TreeConfig(configs.front())).inputs.cross_inputs = data.cross_inputs;
+    recipes.emplace_back(standard).statistics = Statistics::kOfCrosses;
   }
   constexpr std::size_t kColumnsOfWideTable = 40;
   if (data.columns >= kColumnsOfWideTable && training_shard_count(data, options) == 1) {
-    configs.push_back(make_trees(kShallowTrees, data, options, folds));
+    recipes.push_back(kShallowTrees);
   }
-  return configs;
+  return recipes;
 }
 
 }  // namespace gradmill::pipeline

@@ -13,12 +13,12 @@ namespace gradmill::pipeline {
 /// that time grows with the product of columns and classes.
 [[nodiscard]] bool are_trees_affordable(const DataShape& data);
 
-/// Returns at least one candidate with `folds` folds.
-[[nodiscard]] std::vector<ml::TreeConfig> tree_candidates(const DataShape& data,
-                                                          const TrainingOptions& options,
-                                                          std::uint32_t folds);
+/// Returns the trees that the default preset compares, which are at least one.
+[[nodiscard]] std::vector<TreeRecipe> default_trees(const DataShape& data,
+                                                    const TrainingOptions& options);
 
-/// Returns trees for a table whose fits do not run in rounds.
+/// Returns the configuration of a candidate with `folds` folds. If its fits run in rounds, only the
+/// recipe's inputs apply.
 [[nodiscard]] ml::TreeConfig make_trees(const TreeRecipe& recipe,
                                         const DataShape& data,
                                         const TrainingOptions& options,
