@@ -66,6 +66,15 @@ void store_learners(Target to, Value value) {
   }
 }
 
+void store_monotone(Target to, Value value) {
+  for (const auto& [column, direction] : value.mapping()) {
+    if (direction != "increasing" && direction != "decreasing") {
+      value.reject("COLUMN=increasing or COLUMN=decreasing");
+    }
+    to.monotone[column] = direction == "increasing" ? 1 : -1;
+  }
+}
+
 void store_class_weights(Target to, Value value) {
   to.class_weights.balanced = value.text() == kClassWeightKeywords.front();
   if (to.class_weights.balanced) {
@@ -273,6 +282,13 @@ std::vector<Option> recipe_rows() {
        .scopes = {&scope::kEnsemble},
        .store = [](Target to,
                    Value value) { to.search = static_cast<std::uint32_t>(value.number()); }},
+      {.name = "monotone",
+       .type = OptionType::kMapping,
+       .help = "numeric columns with which the prediction may only rise or fall, e.g. "
+               "area=increasing,age=decreasing; trains only trees",
+       .scopes = {&scope::kTables, &scope::kEnsemble},
+       .excludes = "backbone",
+       .store = store_monotone},
       hyperparameter_row("members", {.scopes = {&scope::kEnsemble}}),
       hyperparameter_row("epochs", {.is_common = true, .is_for_cnns = true}),
       hyperparameter_row("eta", {.is_common = true, .is_for_cnns = true, .aliases = {"lr"}}),

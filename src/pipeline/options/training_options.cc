@@ -209,6 +209,14 @@ TrainingOptions parse_training_options(const OptionValues& values) {
       options.given.emplace(name);
     }
   }
+  if (!options.monotone.empty()) {
+    if (options.learners.contains("mlp")) {
+      throw invalid_option("monotone",
+                           "networks cannot guarantee monotonicity",
+                           {"learners", "trees", "omit it, or use {}"});
+    }
+    options.learners = {"trees"};
+  }
   options.uses_preset_learning_rate = !values.contains("learning_rate");
   check_known_scopes(options);
   check_complete(options, preset);

@@ -70,6 +70,8 @@ struct TrainingOptions {
   Strategy strategy = Strategy::kAuto;
   /// The learners that the user named. If empty, they follow from the data and the other options.
   std::set<std::string> learners;
+  /// The columns with which a prediction must not fall (1) or must not rise (-1).
+  std::map<std::string, int> monotone;
   std::uint64_t slots = 1;  ///< The tasks that the job can run at once. Only `budget` uses it.
   /// The number of candidates beyond those of the default preset. If unset, the preset decides.
   std::optional<std::uint32_t> search;

@@ -183,13 +183,15 @@ SampleKeys sample_keys(const table::Encoder& encoder,
                        const table::Table& sample,
                        std::span<const std::uint32_t> rows,
                        const std::string& time,
-                       bool for_crosses) {
+                       bool for_crosses,
+                       std::span<const std::size_t> monotone) {
   std::vector<table::EncodedColumn> columns;
   std::vector<std::size_t> positions;
   for (std::size_t n = 0; n < encoder.columns().size(); ++n) {
     if (const table::EncodedColumn& column = encoder.columns()[n];
         !std::holds_alternative<table::NgramInput>(column.input) &&
-        (for_crosses || column.name == time || has_many_ids(column))) {
+        (column.name == time || ((for_crosses || has_many_ids(column)) &&
+                                 !std::ranges::contains(monotone, encoder.offsets()[n])))) {
       columns.push_back(column);
       positions.push_back(encoder.offsets()[n]);
     }

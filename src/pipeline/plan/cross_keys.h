@@ -39,11 +39,13 @@ struct SampleKeys {
 /// categories, repeating integers, coarse and fine bins of numbers, and the parts of dates.
 ///
 /// `time` names the column that orders the rows, or is empty. Its values never recur, so only its
-/// periodic parts are keys. Without `for_crosses`, only columns with many ids have keys.
+/// periodic parts are keys. Without `for_crosses`, only columns with many ids have keys. Neither do
+/// the numbers at the `monotone` positions of a row, because statistics could reverse their effect.
 [[nodiscard]] SampleKeys sample_keys(const table::Encoder& encoder,
                                      const table::Table& sample,
                                      std::span<const std::uint32_t> rows,
                                      const std::string& time,
-                                     bool for_crosses);
+                                     bool for_crosses,
+                                     std::span<const std::size_t> monotone = {});
 
 }  // namespace gradmill::pipeline

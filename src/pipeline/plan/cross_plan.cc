@@ -159,11 +159,14 @@ CrossChoice plan_crosses(Planning& planning,
       (options.crosses_max == 0 && !has_ids)) {
     return choice;
   }
+  std::vector<std::size_t> monotone = shape.increasing_values;
+  monotone.append_range(shape.decreasing_values);
   const SampleKeys keys = sample_keys(planning.signature.encoder,
                                       planning.sample(),
                                       rows,
                                       schema.time ? schema.columns[*schema.time].name : "",
-                                      options.crosses_max > 0);
+                                      options.crosses_max > 0,
+                                      monotone);
   if (keys.searched.empty() || (schema.time && !keys.periods)) {
     return choice;
   }

@@ -76,8 +76,11 @@ void check_learners(const DataShape& data, const TrainingOptions& options) {
   }
   if (const std::optional<std::string> name = network_option(options);
       name && !uses_networks(options)) {
-    throw invalid_option(
-        *name, "applies only to networks", {"learners", "mlp,trees", "omit it, or use {}"});
+    throw invalid_option(*name,
+                         "applies only to networks",
+                         options.monotone.empty()
+                             ? Remedy{"learners", "mlp,trees", "omit it, or use {}"}
+                             : Remedy{.option = "monotone", .advice = "omit it or {}"});
   }
 }
 
@@ -184,7 +187,9 @@ Diagnostics learner_notes(const DataShape& data, const TrainingOptions& options)
   if (!uses_networks(options) && count_fields(data.inputs, ml::InputEncoding::kBag) > 0) {
     return {{.code = "text_unused",
              .message = "trees do not read the columns with free text",
-             .remedy = {"learners", "mlp,trees", "use {} to learn from them"}}};
+             .remedy = options.monotone.empty()
+                           ? Remedy{"learners", "mlp,trees", "use {} to learn from them"}
+                           : Remedy()}};
   }
   return {};
 }

@@ -77,6 +77,24 @@ std::optional<ml::OutputTransform> output_for_metric(const DataShape& data,
                                  : ml::OutputTransform{ml::Link::kMedian};
 }
 
+std::uint32_t choose_positive_class(const std::vector<std::string>& labels,
+                                    const TrainingOptions& options,
+                                    table::Schema& schema) {
+  if (labels.size() != 2) {
+    if (!options.positive_class.empty()) {
+      throw invalid_option(
+          "positive_class",
+          fmt::format("a positive class requires two classes, but there are {}", labels.size()));
+    }
+    return 1;
+  }
+  const std::uint32_t positive = positive_class_index(schema, labels, options.positive_class);
+  schema.notes.push_back(
+      {.code = "positive_class",
+       .message = "the positive class is " + formats::in_quotes(labels[positive])});
+  return positive;
+}
+
 void choose_metric(JobSpecification& job,
                    table::Schema& schema,
                    const TrainingOptions& options,
@@ -90,16 +108,6 @@ void choose_metric(JobSpecification& job,
   TrainingPlan& plan = job.training();
   plan.metric = metric.name == metric_by_name("", objective).name ? "" : metric.name;
   plan.tunes_decision = is_named && metric.tunes_decision;
-  if (labels.size() == 2) {
-    plan.positive_class = positive_class_index(schema, labels, options.positive_class);
-    schema.notes.push_back(
-        {.code = "positive_class",
-         .message = "the positive class is " + formats::in_quotes(labels[plan.positive_class])});
-  } else if (!options.positive_class.empty()) {
-    throw invalid_option(
-        "positive_class",
-        fmt::format("a positive class requires two classes, but there are {}", labels.size()));
-  }
   if (EnsemblePlan* const ensemble = job.ensemble()) {
     ensemble->portfolio.goal = {options.metric, plan.positive_class, targets.spans_magnitudes};
   }

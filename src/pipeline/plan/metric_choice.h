@@ -14,7 +14,14 @@ namespace gradmill::pipeline {
 [[nodiscard]] std::optional<ml::OutputTransform> output_for_metric(const DataShape& data,
                                                                    const std::string& metric);
 
-/// Sets the metric and the positive class of a planned job, and adds notes about them to
+/// Returns the index of the positive class among two `labels`, and adds a note about it to
+/// `schema`. Returns 1 for other tasks. Throws Error(kInvalidInput) if the user names an impossible
+/// class.
+[[nodiscard]] std::uint32_t choose_positive_class(const std::vector<std::string>& labels,
+                                                  const TrainingOptions& options,
+                                                  table::Schema& schema);
+
+/// Sets the metric of a planned job that has its positive class, and adds notes about it to
 /// `schema`. Throws Error(kInvalidInput) if the options do not suit the task.
 void choose_metric(JobSpecification& job,
                    table::Schema& schema,

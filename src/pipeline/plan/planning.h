@@ -18,7 +18,8 @@ struct Planning {
   std::chrono::steady_clock::time_point started = std::chrono::steady_clock::now();
   table::Schema schema{};
   model::Signature signature{};
-  model::Rows rows{};  ///< The sample's training rows, in canonical order.
+  model::Rows rows{};                ///< The sample's training rows, in canonical order.
+  std::uint32_t positive_class = 1;  ///< See ml::Decision.
   CountFolds counts = CountFolds::kOrdinary;
   /// Rows with equal values in these columns share a fold, although the user has named no group.
   std::vector<std::string> fold_columns{};
@@ -37,7 +38,7 @@ struct Planning {
 /// Returns what the reader has said about a table: its `notes`, and those of its partitions.
 [[nodiscard]] Diagnostics reader_notes(Diagnostics notes, const TableProfile& profile);
 
-/// Infers the schema, and sets the rows, the embedded columns and the class labels.
+/// Infers the schema, and sets the rows, the embedded columns and the classes.
 void plan_columns(Planning& planning);
 
 /// Fits the encoder to `planning.rows`, and returns the shape of `table_rows` encoded rows.

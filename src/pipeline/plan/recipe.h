@@ -44,6 +44,10 @@ struct DataShape {
   std::uint32_t cross_inputs = 0;     ///< Also those of the crosses of several columns.
   /// The positions in a row of the time that orders the rows, and of its time of year.
   std::vector<std::size_t> time_values{};
+  // The positions in a row of the numbers with which the outputs must not fall, and must not rise.
+  // The output of a classifier is the logit of its second class.
+  std::vector<std::size_t> increasing_values{};
+  std::vector<std::size_t> decreasing_values{};
 
   /// Sets `columns`, `inputs`, `day_fields` and `time_values`. `time` names a column, or is empty.
   void set_columns(const table::Encoder& encoder, const std::string& time = "");

@@ -4,10 +4,13 @@
 #include <utility>
 
 #include "base/error.h"
+#include "base/formats/text.h"
 #include "base/stop.h"
 #include "ml/metrics/metric.h"
+#include "pipeline/plan/metric_choice.h"
 #include "pipeline/plan/planning.h"
 #include "pipeline/plan/training_labels.h"
+#include "table/profile/column_roles.h"
 #include "table/profile/row_order.h"
 
 namespace gradmill::pipeline {
@@ -46,6 +49,33 @@ void choose_embedded_columns(Planning& planning) {
   }
 }
 
+/// Finds the monotone columns in the encoded rows.
+void locate_monotone_columns(const Planning& planning, DataShape& shape) {
+  const table::Encoder& encoder = planning.signature.encoder;
+  const std::vector<std::string>& labels = planning.signature.labels;
+  for (const auto& [given, direction] : planning.options.monotone) {
+    if (labels.size() > 2) {
+      throw invalid_option(
+          "monotone",
+          "requires regression or two classes, but there are " + std::to_string(labels.size()));
+    }
+    const std::string& name =
+        planning.schema.columns[table::find_column(planning.sample(), given, "monotone")].name;
+    const auto column = std::ranges::find(encoder.columns(), name, &table::EncodedColumn::name);
+    const auto* const number = column == encoder.columns().end()
+                                   ? nullptr
+                                   : std::get_if<table::NumericInput>(&column->input);
+    if (number == nullptr || !number->date_format.empty()) {
+      throw invalid_option("monotone",
+                           "column " + formats::in_quotes(name) +
+                               " is not a numeric feature; omit it, or code its order as numbers");
+    }
+    const bool is_reversed = labels.size() == 2 && planning.positive_class == 0;
+    ((direction > 0) != is_reversed ? shape.increasing_values : shape.decreasing_values)
+        .push_back(encoder.offsets()[static_cast<std::size_t>(column - encoder.columns().begin())]);
+  }
+}
+
 }  // namespace
 
 void plan_columns(Planning& planning) {
@@ -69,6 +99,7 @@ void plan_columns(Planning& planning) {
   }
   choose_embedded_columns(planning);
   planning.signature.labels = class_labels(schema, options);
+  planning.positive_class = choose_positive_class(planning.signature.labels, options, schema);
 }
 
 DataShape fit_encoder(Planning& planning, std::uint64_t table_rows) {
@@ -107,6 +138,7 @@ DataShape fit_encoder(Planning& planning, std::uint64_t table_rows) {
           static_cast<std::uint32_t>(has_classes ? signature.labels.size() : schema.targets.size()),
       .objective = has_classes ? ml::Objective::kCrossEntropy : ml::Objective::kSquaredError};
   shape.set_columns(signature.encoder, schema.time ? schema.columns[*schema.time].name : "");
+  locate_monotone_columns(planning, shape);
   if (!has_classes) {
     shape.targets = profile_targets(signature, planning.sample(), planning.rows);
     // A named metric says what matters.

@@ -213,6 +213,7 @@ TablePlan plan_table(TableProfile& training,
       planning.options.feature_bytes_max);
 
   TablePlan plan = {chosen.specification};
+  plan.specification.training().positive_class = planning.positive_class;
   choose_metric(plan.specification,
                 planning.schema,
                 planning.options,

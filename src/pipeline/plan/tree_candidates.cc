@@ -92,6 +92,8 @@ ml::TreeConfig make_trees(const TreeRecipe& recipe,
   const std::uint32_t trees = ml::trees_per_round(config.problem);
   // With fine bins of the time, trees would memorise episodes, and apply the last to the future.
   config.coarse_inputs = inputs_at(data.time_values, config.inputs);
+  config.increasing_inputs = inputs_at(data.increasing_values, config.inputs);
+  config.decreasing_inputs = inputs_at(data.decreasing_values, config.inputs);
   set_rounds(
       config,
       static_cast<std::uint32_t>(std::clamp(1536 / trees, 64U, 512U) * recipe.rounds_factor));

@@ -1,6 +1,7 @@
 // The hyperparameters of gradient-boosted trees.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <vector>
 
@@ -31,6 +32,17 @@ struct TreeConfig {
   std::uint32_t nodes_max = 250'000;    ///< A fit stops once its trees have this many nodes.
   /// The inputs that get only a few bins, so that trees cannot memorise short ranges of them.
   std::vector<std::uint32_t> coarse_inputs{};
+  // The inputs with which no tree's value may fall, and those with which it may not rise.
+  std::vector<std::uint32_t> increasing_inputs{};
+  std::vector<std::uint32_t> decreasing_inputs{};
+
+  /// Returns 1 for an increasing input, -1 for a decreasing input, and otherwise 0.
+  [[nodiscard]] int direction_of(std::int32_t input) const {
+    const auto number = static_cast<std::uint32_t>(input);
+    return std::ranges::contains(increasing_inputs, number)   ? 1
+           : std::ranges::contains(decreasing_inputs, number) ? -1
+                                                              : 0;
+  }
 };
 
 /// Returns the number of trees in a boosting round. Two classes need only the second one's logit.

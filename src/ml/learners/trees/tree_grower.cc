@@ -4,6 +4,7 @@
 #include <utility>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
 #include <xgboost/c_api.h>
 #include <xgboost/version_config.h>
@@ -144,6 +145,12 @@ void TreeGrower::restart(const TreeConfig& config, std::uint32_t seed) {
   set("min_child_weight", config.min_child_weight);
   set("lambda", config.l2);
   set("max_bin", bins_);
+  std::vector<int> directions(columns_.size());
+  std::ranges::transform(
+      columns_, directions.begin(), [&](std::int32_t input) { return config.direction_of(input); });
+  if (std::ranges::count(directions, 0) < std::ssize(directions)) {
+    set("monotone_constraints", fmt::format("({})", fmt::join(directions, ",")));
+  }
   static_cast<void>(sums());  // From now on XGBoost updates them, which is faster than predicting.
 }
 

@@ -63,6 +63,8 @@ void visit_fields(MaybeConst<TreeConfig> auto& config, const auto& field) {
   field("seed", config.seed);
   field("inputs", config.inputs);
   field("coarse_inputs", config.coarse_inputs);
+  field("increasing_inputs", config.increasing_inputs);
+  field("decreasing_inputs", config.decreasing_inputs);
   field("link", config.output.link);
   field("lowest", config.output.lowest);
   field("highest", config.output.highest);

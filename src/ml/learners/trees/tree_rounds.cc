@@ -52,6 +52,41 @@ struct BoostingHistory {
   }
 };
 
+/// Sets the values of the leaves from the `sums` of their gradients and Hessians, [nodes, 2].
+///
+/// As in XGBoost, a split on a monotone input bounds the values on either side by the mean of its
+/// children's values. `trees` must be complete.
+void set_leaf_values(const TreeConfig& config, std::vector<double> sums, Forest& trees) {
+  std::vector<std::size_t> first_child(trees.nodes());  // 0 for a leaf.
+  for_each_node(trees, [&](const TreeNode& node) {
+    first_child[node.index] =
+        node.first_child == 0 ? 0 : node.index - node.number + node.first_child;
+  });
+  for (std::size_t n = trees.nodes(); n-- > 0;) {
+    for (std::size_t k = 0; k < 2 && first_child[n] > 0; ++k) {
+      sums[2 * n + k] = sums.at(2 * first_child[n] + k) + sums.at(2 * first_child[n] + 2 + k);
+    }
+  }
+  std::vector<double> lowest(trees.nodes(), -HUGE_VAL);
+  std::vector<double> highest(trees.nodes(), HUGE_VAL);
+  const auto value_of = [&](std::size_t n) {
+    return std::clamp(leaf_value(config, sums[2 * n], sums[2 * n + 1]), lowest[n], highest[n]);
+  };
+  for (std::size_t n = 0; n < trees.nodes(); ++n) {
+    const std::size_t left = first_child[n];
+    if (left == 0) {
+      trees.values[n] = static_cast<float>(value_of(n));
+      continue;
+    }
+    lowest[left] = lowest[left + 1] = lowest[n];
+    highest[left] = highest[left + 1] = highest[n];
+    if (const int direction = config.direction_of(trees.features[n]); direction != 0) {
+      const double middle = (value_of(left) + value_of(left + 1)) / 2;
+      highest[direction > 0 ? left : left + 1] = lowest[direction > 0 ? left + 1 : left] = middle;
+    }
+  }
+}
+
 /// Merges the answers of one round.
 class TreeMerge {
  public:
@@ -163,11 +198,7 @@ class TreeMerge {
       require_input(answer.leaf_sums.size() == sums.size(), kMalformedRound);
       std::ranges::transform(sums, answer.leaf_sums, sums.begin(), std::plus());
     }
-    for (std::size_t n = 0; n < batch.nodes(); ++n) {
-      if (batch.features[n] == Forest::kLeaf) {
-        batch.values[n] = static_cast<float>(leaf_value(config_, sums[2 * n], sums[2 * n + 1]));
-      }
-    }
+    set_leaf_values(config_, std::move(sums), batch);
     if (!batch.is_valid(config_.inputs.dense_inputs())) {
       return false;
     }
