@@ -139,11 +139,14 @@ struct LeaderboardEntry {
 
 /** The score of a model beside those of a baseline and of its candidates. */
 struct Leaderboard {
-  1: string metric,                     // The chosen metric; by default, accuracy or rmse.
+  1: string metric,                     // The chosen metric; by default, log_loss or rmse.
   2: string validation,                 // cross-validated, out-of-time, or empty for a validation set.
   3: optional double score,
   4: optional double baseline,          // The score of a constant prediction.
-  5: list<LeaderboardEntry> candidates  // At most 32, sorted by weight, folds and score.
+  5: list<LeaderboardEntry> candidates, // At most 32, sorted by weight, folds and score.
+  6: optional double latency,           // The estimated seconds to predict one row on one core.
+  7: optional double unlimited_latency, // With max_latency, the latency without that limit.
+  8: optional double unlimited_score    // With max_latency, the score without that limit.
 }
 
 /** The current status of a job. */

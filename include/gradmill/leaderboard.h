@@ -27,13 +27,18 @@ struct LeaderboardEntry {
 
 /// The score of a model beside those of a baseline and of its candidates.
 struct Leaderboard {
-  std::string metric{};  ///< The chosen metric; by default, "accuracy" or "rmse".
+  std::string metric{};  ///< The chosen metric; by default, "log_loss" or "rmse".
   /// How `score` was measured: "cross-validated", "out-of-time", or empty for a validation set.
   std::string validation{};
   std::optional<double> score{};
   std::optional<double> baseline{};  ///< The score of a constant prediction.
   /// The 32 leading candidates, by weight, folds and score. Empty if they were not recorded.
   std::vector<LeaderboardEntry> candidates{};
+  /// The estimated seconds that an ensemble needs to predict one row of a table on one core.
+  std::optional<double> latency{};
+  // With the option max_latency, these describe the model that would have resulted without it.
+  std::optional<double> unlimited_latency{};
+  std::optional<double> unlimited_score{};
 };
 
 }  // namespace gradmill

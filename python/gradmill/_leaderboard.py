@@ -26,6 +26,10 @@ class Leaderboard(list[dict[str, Any]]):
         The name of the scores.
     score, baseline : float or None
         The scores of the whole model and of a constant prediction.
+    latency : float or None
+        The estimated seconds to predict one row on one core.
+    unlimited_latency, unlimited_score : float or None
+        With `max_latency`, the latency and the score that the model would have without the limit.
     """
 
     def __init__(self, board: _core.Leaderboard) -> None:
@@ -34,6 +38,9 @@ class Leaderboard(list[dict[str, Any]]):
         self.metric = board.metric
         self.score = board.score
         self.baseline = board.baseline
+        self.latency = board.latency
+        self.unlimited_latency = board.unlimited_latency
+        self.unlimited_score = board.unlimited_score
 
     def __repr__(self) -> str:
         columns = []
@@ -47,4 +54,10 @@ class Leaderboard(list[dict[str, Any]]):
         if self.score is not None and self.baseline is not None:
             score, baseline = map(_FORMATS["score"], (self.score, self.baseline))
             lines.append(f"{self.metric} {score}; a constant prediction scores {baseline}")
+        if self.latency and self.unlimited_latency and self.unlimited_score is not None:
+            lines.append(
+                f"about {self.latency * 1e6:.0f} us per row; without the limit, "
+                f"{self.unlimited_latency * 1e6:.0f} us and "
+                f"{self.metric} {_FORMATS['score'](self.unlimited_score)}"
+            )
         return "\n".join(lines) or "[]"

@@ -40,6 +40,9 @@ void bind_leaderboard(nanobind::module_& module) {
       .def_ro("validation", &Leaderboard::validation)
       .def_ro("score", &Leaderboard::score)
       .def_ro("baseline", &Leaderboard::baseline)
+      .def_ro("latency", &Leaderboard::latency)
+      .def_ro("unlimited_latency", &Leaderboard::unlimited_latency)
+      .def_ro("unlimited_score", &Leaderboard::unlimited_score)
       .def_ro("candidates", &Leaderboard::candidates);
 }
 

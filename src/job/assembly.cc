@@ -110,7 +110,7 @@ void store_importance(formats::ModelFile& file,
   }
   const Blob shard = load((validation.empty() ? specification.shards : validation).front());
   formats::ModelFile measured = {file.problem, file.members, file.metadata, {}, file.crosses};
-  if (specification.ensemble() != nullptr &&
+  if (specification.ensemble() != nullptr && specification.ensemble()->portfolio.latency_max == 0 &&
       formats::view_shard(*shard.bytes).rows >= kRowsOfSimilarMembers) {
     measured.members = first_members(trained);
   }

@@ -1,6 +1,7 @@
 #include "job/model_evaluation.h"
 
 #include "base/binary_codec.h"
+#include "ml/latency.h"
 #include "model/evaluation/leaderboard.h"
 #include "model/evaluation/measurement.h"
 #include "model/evaluation/plots.h"
@@ -21,6 +22,34 @@ auto as_tuple(MaybeConst<ModelEvaluation> auto& evaluated) {
                   evaluated.plots,
                   evaluated.leaderboard);
 }
+
+namespace {
+
+/// Adds the latency of an ensemble on a table, and what a limit on that latency has cost.
+void add_latency(Leaderboard& board,
+                 const JobSpecification& specification,
+                 std::span<const Blob> results,
+                 const evaluation::TrainedMembers& trained,
+                 const BlobLoader& load,
+                 const std::stop_token& stop) {
+  const EnsemblePlan* const plan = specification.ensemble();
+  if (plan == nullptr || plan->table.encoder.empty() || plan->table.backbone ||
+      !plan->runtime.empty()) {
+    return;
+  }
+  board.latency = ml::model_latency(plan->portfolio.problem(), trained.members);
+  if (plan->portfolio.latency_max > 0) {
+    JobSpecification unlimited = specification;
+    unlimited.ensemble()->portfolio.latency_max = 0;
+    const evaluation::TrainedMembers all = evaluation::trained_members(unlimited, results);
+    board.unlimited_latency = ml::model_latency(plan->portfolio.problem(), all.members);
+    board.unlimited_score =
+        value_of(metric_by_name(board.metric, specification.objective()),
+                 evaluation::measure(unlimited, all, load, stop).scores.metrics());
+  }
+}
+
+}  // namespace
 
 ModelEvaluation evaluate_results(const JobSpecification& specification,
                                  std::span<const Blob> results,
@@ -57,6 +86,12 @@ ModelEvaluation evaluate_results(const JobSpecification& specification,
       problem.is_multi_label || !is_final
           ? evaluation::Plots()
           : evaluation::plots_of(measured.scores, problem.class_count());
+  Leaderboard board;
+  if (is_final) {
+    board = evaluation::make_leaderboard(
+        specification, results, trained.selection.candidates, measured, metrics);
+    add_latency(board, specification, results, trained, load, stop);
+  }
   return {trained.selection.candidates,
           metrics,
           measured.scores.confusions(),
@@ -66,9 +101,7 @@ ModelEvaluation evaluate_results(const JobSpecification& specification,
           measured.rows_left_out,
           measured.decision,
           evaluation::plots_text(plots),
-          is_final ? encode_leaderboard(evaluation::make_leaderboard(
-                         specification, results, trained.selection.candidates, measured, metrics))
-                   : ""};
+          encode_leaderboard(board)};
 }
 
 std::string encode_evaluation(const ModelEvaluation& evaluated) { return encode_binary(evaluated); }

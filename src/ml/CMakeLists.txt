@@ -63,7 +63,7 @@ gradmill_sources(gradmill_ml_fits
   SOURCES ensemble/completed_fits.cc ensemble/curve_metric.cc ensemble/decision_tuning.cc ensemble/ensemble_selection.cc
           ensemble/fit_checkpoint.cc ensemble/fit_record.cc ensemble/fit_start.cc ensemble/fold_metrics.cc
           ensemble/member.cc ensemble/portfolio.cc ensemble/portfolio_model.cc ensemble/resumable_fit.cc
-          ensemble/selection_loss.cc ensemble/training_log.cc gradient/gradient_reference.cc hyperparameters.cc
+          ensemble/selection_loss.cc ensemble/training_log.cc gradient/gradient_reference.cc hyperparameters.cc latency.cc
           input_layout.cc learners/mlp/mlp_member.cc learners/mlp/mlp_rounds.cc learners/mlp/growth.cc
           learners/mlp/shard_round.cc member.cc member_settings.cc metrics/class_curves.cc metrics/class_totals.cc
           metrics/metric.cc metrics/roc_auc.cc metrics/scores.cc network/array_source.cc network/checks.cc

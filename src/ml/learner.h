@@ -40,6 +40,7 @@ struct FitCost {
   double work = 0;               ///< A network's floating-point operations, or their equivalent.
   std::uint64_t parameters = 0;  ///< An upper bound on the values in the fitted member.
   std::uint64_t bytes_max = 0;   ///< An upper bound on its parameter bytes and on any checkpoint.
+  double latency_max = 0;        ///< An upper bound on the Member::latency() of the fitted member.
 };
 
 /// The network that turns an input into the row of a member, if the learner has trained it too.

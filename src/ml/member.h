@@ -121,6 +121,8 @@ class Member {
   [[nodiscard]] virtual MemberSettings settings() const { return {}; }
   /// Returns how many inputs it needs from the model's crosses; see InputLayout::cross_inputs.
   [[nodiscard]] virtual std::uint32_t cross_inputs() const { return 0; }
+  /// Returns the estimated seconds to predict one row (ml/latency.h), or 0 if they are unknown.
+  [[nodiscard]] virtual double latency() const { return 0; }
 
   /// Converts the member for inference. The result may outlive the member and `problem`.
   [[nodiscard]] virtual std::unique_ptr<const PreparedMember> prepare(

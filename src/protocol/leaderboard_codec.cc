@@ -22,6 +22,9 @@ void visit_fields(MaybeConst<Leaderboard> auto& board, const auto& field) {
   field("score", board.score);
   field("baseline", board.baseline);
   field("candidates", board.candidates);
+  field("latency", board.latency);
+  field("unlimited_latency", board.unlimited_latency);
+  field("unlimited_score", board.unlimited_score);
 }
 
 std::string encode_leaderboard(const Leaderboard& board) {

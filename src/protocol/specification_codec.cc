@@ -63,6 +63,7 @@ void visit_fields(MaybeConst<EnsemblePlan> auto& plan, const auto& field) {
   field("is_temporal", plan.portfolio.is_temporal);
   field("growth_steps", plan.portfolio.growth_steps);
   field("members_max", plan.portfolio.members_max);
+  field("latency_max", plan.portfolio.latency_max);
   field("selection_metric", plan.portfolio.goal.metric);
   field("selection_class", plan.portfolio.goal.positive_class);
   field("spans_magnitudes", plan.portfolio.goal.spans_magnitudes);

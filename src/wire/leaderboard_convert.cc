@@ -16,6 +16,13 @@ Leaderboard to_wire(const gradmill::Leaderboard& board) {
   if (board.baseline) {
     to.__set_baseline(*board.baseline);
   }
+  if (board.latency) {
+    to.__set_latency(*board.latency);
+  }
+  if (board.unlimited_latency && board.unlimited_score) {
+    to.__set_unlimited_latency(*board.unlimited_latency);
+    to.__set_unlimited_score(*board.unlimited_score);
+  }
   for (const gradmill::LeaderboardEntry& entry : board.candidates) {
     LeaderboardEntry& row = to.candidates.emplace_back();
     row.candidate = static_cast<std::int32_t>(entry.candidate);

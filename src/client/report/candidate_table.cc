@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <cmath>
 #include <cstddef>
 #include <string>
 
@@ -40,6 +41,21 @@ void write_leaderboard(std::ostream& to, const wire::Leaderboard& board, std::si
   if (rows < board.candidates.size()) {
     to << "model show lists " << board.candidates.size() - rows << " more\n";
   }
+}
+
+std::string latency_text(const wire::Leaderboard& board) {
+  if (!board.__isset.latency) {
+    return "";
+  }
+  std::string text = fmt::format("about {:.0f}us per row", std::ceil(board.latency * 1e6));
+  if (board.__isset.unlimited_score) {
+    // Cross-validation cannot show the gain from averaging more members of one candidate.
+    text += fmt::format("; without the limit, {:.0f}us and {} {} or better",
+                        std::ceil(board.unlimited_latency * 1e6),
+                        plain_line(board.metric),
+                        score_text(board.unlimited_score));
+  }
+  return text;
 }
 
 std::string verdict_text(const wire::Leaderboard& board) {

@@ -15,4 +15,7 @@ void write_leaderboard(std::ostream& to,
 /// Formats a model's score beside that of the baseline, or returns "" if it is unknown.
 [[nodiscard]] std::string verdict_text(const wire::Leaderboard& board);
 
+/// Formats the estimated latency, and what a limit on it has cost. Returns "" if it is unknown.
+[[nodiscard]] std::string latency_text(const wire::Leaderboard& board);
+
 }  // namespace gradmill::client

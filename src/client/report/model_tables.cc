@@ -106,6 +106,9 @@ Properties metric_properties(const wire::ModelDetails& model) {
   if (model.leaderboard.__isset.score) {
     all.emplace_back("score", verdict_text(model.leaderboard));
   }
+  if (model.leaderboard.__isset.latency) {
+    all.emplace_back("latency", latency_text(model.leaderboard));
+  }
   all.emplace_back("metrics", metrics_text(model.metrics));
   while (all.back().second.size() > kWidth) {
     const std::string text = all.back().second;

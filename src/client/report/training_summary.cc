@@ -68,6 +68,9 @@ void write_scores(const FollowedJob& job, const Console& console) {
     console.err << '\n';
     console.print_line(verdict_text(board));
     console.print_line(other_scores_text(metrics, board.metric));
+    if (board.__isset.unlimited_score) {
+      console.print_line(latency_text(board));
+    }
   } else if (!metrics.empty()) {
     console.print_line(metrics_text(metrics));
   }

@@ -6,6 +6,7 @@
 
 #include "base/error.h"
 #include "ml/ensemble/ensemble_selection.h"
+#include "ml/latency.h"
 
 namespace gradmill::ml {
 namespace {
@@ -36,7 +37,7 @@ std::uint32_t pilot_fold_count(const Portfolio& portfolio) {
 }
 
 CompletedFits::CompletedFits(const Portfolio& portfolio, std::span<const FitRecord> done)
-    : objective_(portfolio.problem().objective), goal_(portfolio.goal) {
+    : portfolio_(portfolio) {
   std::set<std::uint32_t> diverged;
   for (const FitRecord& record : done) {
     const FitSpec& spec = record.spec;
@@ -51,8 +52,20 @@ CompletedFits::CompletedFits(const Portfolio& portfolio, std::span<const FitReco
   }
 }
 
-Selection CompletedFits::compare(const std::vector<std::uint32_t>& chosen,
-                                 std::uint32_t folds) const {
+Selection CompletedFits::compare_within_limit(const std::vector<std::uint32_t>& chosen,
+                                              std::uint32_t folds) const {
+  std::vector<double> latencies;
+  for (std::size_t n = 0; n < chosen.size() && portfolio_.latency_max > 0; ++n) {
+    const FitRecord& first = *candidates_.at(chosen[n]).members().front();
+    latencies.push_back(portfolio_.candidate(chosen[n])->member(first.parameters, 1)->latency());
+  }
+  return blend(chosen, folds, latencies);
+}
+
+Selection CompletedFits::blend(const std::vector<std::uint32_t>& chosen,
+                               std::uint32_t folds,
+                               std::span<const double> latencies) const {
+  const Objective objective = portfolio_.problem().objective;
   Selection selection;
   std::vector<HeldOut> models;
   for (const std::uint32_t candidate : chosen) {
@@ -60,13 +73,18 @@ Selection CompletedFits::compare(const std::vector<std::uint32_t>& chosen,
     require_consistent_fits(folds <= fits.size());
     HeldOut& model = models.emplace_back(pooled_folds(fits.first(folds)));
     require_consistent_fits(model.rows == models.front().rows);
-    const double inverse_temperature = has_classes(objective_) ? calibrate(model) : 1;
+    const double inverse_temperature = has_classes(objective) ? calibrate(model) : 1;
     selection.candidates.push_back({.candidate = candidate,
                                     .folds = folds,
-                                    .loss = held_out_loss(model, objective_, goal_),
+                                    .loss = held_out_loss(model, objective, portfolio_.goal),
                                     .inverse_temperature = inverse_temperature});
   }
-  const std::vector<double> weights = greedy_weights(models, objective_, goal_);
+  const std::vector<double> weights =
+      greedy_weights(models,
+                     objective,
+                     portfolio_.goal,
+                     latencies,
+                     portfolio_.latency_max - base_latency(portfolio_.problem()));
   std::vector<double> mean(models.front().outputs.size());
   for (std::size_t n = 0; n < models.size(); ++n) {
     selection.candidates[n].weight = weights[n];

@@ -58,21 +58,22 @@ struct GreedySelector {
   /// small gain on the others must not outweigh them.
   bool hedges = false;
 
-  /// Adds the best of `count` models to the blend, and returns its index.
-  std::size_t add_best(std::size_t count) {
-    std::vector<BlockLosses> losses(count);
-    for (std::size_t n = 0; n < count; ++n) {
-      losses[n] = metric.with(n);
+  /// Adds the best of the `eligible` models to the blend, and returns its index.
+  std::size_t add_best(std::span<const std::size_t> eligible) {
+    std::vector<BlockLosses> losses(eligible.size());
+    for (std::size_t n = 0; n < eligible.size(); ++n) {
+      losses[n] = metric.with(eligible[n]);
     }
     const BlockLosses lowest = std::ranges::min(losses, {}, &BlockLosses::total);
-    std::vector<double> costs(count, HUGE_VAL);
-    for (std::size_t n = 0; n < count; ++n) {
+    std::vector<double> costs(eligible.size(), HUGE_VAL);
+    for (std::size_t n = 0; n < eligible.size(); ++n) {
       if (!losses[n].exceeds(lowest, errors)) {
-        costs[n] = steadier ? steadier->with(n).total() : 0;
+        costs[n] = steadier ? steadier->with(eligible[n]).total() : 0;
         costs[n] *= hedges ? std::sqrt(losses[n].total()) : 1;
       }
     }
-    const auto best = static_cast<std::size_t>(std::ranges::min_element(costs) - costs.begin());
+    const std::size_t best =
+        eligible[static_cast<std::size_t>(std::ranges::min_element(costs) - costs.begin())];
     metric.add(best);
     if (steadier) {
       steadier->add(best);
@@ -127,15 +128,29 @@ double held_out_loss(const HeldOut& model, Objective objective, const SelectionG
 
 std::vector<double> greedy_weights(std::span<const HeldOut> models,
                                    Objective objective,
-                                   const SelectionGoal& goal) {
+                                   const SelectionGoal& goal,
+                                   std::span<const double> costs,
+                                   double cost_max) {
   constexpr int kSelectionSteps = 16;
   if (models.size() == 1) {
     return {1.0};
   }
   GreedySelector selector = selector_for(models, objective, goal);
   std::vector<double> weights(models.size());
+  double spare = costs.empty() ? 0 : std::max(cost_max, std::ranges::min(costs));
+  const auto added_cost = [&](std::size_t n) {
+    return costs.empty() || weights[n] > 0 ? 0 : costs[n];
+  };
   for (int step = 0; step < kSelectionSteps; ++step) {
-    weights[selector.add_best(models.size())] += 1.0 / kSelectionSteps;
+    std::vector<std::size_t> eligible;
+    for (std::size_t n = 0; n < models.size(); ++n) {
+      if (added_cost(n) <= spare) {
+        eligible.push_back(n);
+      }
+    }
+    const std::size_t best = selector.add_best(eligible);
+    spare -= added_cost(best);
+    weights[best] += 1.0 / kSelectionSteps;
   }
   return weights;
 }

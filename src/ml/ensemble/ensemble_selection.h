@@ -23,8 +23,13 @@ double calibrate(HeldOut& classifier);
 /// A few extreme rows can dominate the RMSE, and metrics that count or rank rows are noisy. Each
 /// step therefore finds the models that such a metric cannot tell from the best, and chooses among
 /// them by a steadier loss: the product of RMSE and MAE, the relative error, or the log loss.
+///
+/// If the models have `costs`, those of the weighted models sum to at most `cost_max`. If every
+/// model costs more, the cheapest gets all the weight.
 [[nodiscard]] std::vector<double> greedy_weights(std::span<const HeldOut> models,
                                                  Objective objective,
-                                                 const SelectionGoal& goal);
+                                                 const SelectionGoal& goal,
+                                                 std::span<const double> costs = {},
+                                                 double cost_max = 0);
 
 }  // namespace gradmill::ml

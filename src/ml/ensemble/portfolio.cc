@@ -134,7 +134,15 @@ class PilotResults {
   /// Returns the fits that complete the finalists, fold by fold, and those of the further
   /// candidates.
   [[nodiscard]] std::vector<FitSpec> final_fits() const {
-    const std::vector<std::uint32_t> finalists = choose_finalists();
+    std::vector<std::uint32_t> finalists = choose_finalists();
+    if (portfolio_.latency_max > 0) {  // The other finalists show what the limit costs.
+      for (const CandidateResult& result :
+           history_.compare_within_limit(survivors(0, portfolio_.listed()), folds_).candidates) {
+        if (result.weight > 0 && !std::ranges::contains(finalists, result.candidate)) {
+          finalists.push_back(result.candidate);
+        }
+      }
+    }
     std::vector<FitSpec> fits;
     for (std::uint32_t fold = 0; fold < portfolio_.members(); ++fold) {
       for (const std::uint32_t candidate : finalists) {

@@ -41,6 +41,9 @@ struct Portfolio {
   /// fold is enough for validation, and further members gain little.
   std::uint32_t members_max = 0;
   SelectionGoal goal{};
+  /// If positive, the model keeps only as many candidates and members as can predict a row in this
+  /// many seconds, by the estimates of ml/latency.h. It keeps at least one member.
+  double latency_max = 0;
 
   [[nodiscard]] std::uint32_t listed() const {
     return static_cast<std::uint32_t>(candidates.size()) - further;
@@ -100,7 +103,8 @@ struct Selection {
 [[nodiscard]] Selection select_ensemble(const Portfolio& portfolio,
                                         std::span<const FitRecord> done);
 
-/// Collects the members of the candidates to which `selection` gives weight.
+/// Collects the members of the candidates to which `selection` gives weight. Under a limit on the
+/// latency, each candidate has its first member, and as many others as the limit allows.
 [[nodiscard]] std::vector<WeightedMember> assemble_ensemble(const Portfolio& portfolio,
                                                             std::span<const FitRecord> done,
                                                             const Selection& selection);

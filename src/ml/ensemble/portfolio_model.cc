@@ -1,12 +1,15 @@
 // The part of portfolio.h that turns finished fits into a model.
 #include <algorithm>
 #include <cmath>
+#include <optional>
+#include <ranges>
 #include <utility>
 
 #include "ml/ensemble/completed_fits.h"
 #include "ml/ensemble/ensemble_selection.h"
 #include "ml/ensemble/portfolio.h"
 #include "ml/ensemble/selection_loss.h"
+#include "ml/latency.h"
 
 namespace gradmill::ml {
 namespace {
@@ -28,6 +31,42 @@ std::vector<std::uint32_t> most_trained_candidates(const CompletedFits& history)
   return leaders;
 }
 
+/// Keeps the first member of each candidate, and spends the `seconds` that remain on the members
+/// that remove the most variance per second. With k members, a candidate of weight w adds a
+/// variance proportional to w^2 / k.
+void keep_affordable_members(std::vector<std::vector<WeightedMember>>& candidates, double seconds) {
+  std::vector<std::size_t> kept(candidates.size(), 1);
+  for (const std::vector<WeightedMember>& members : candidates) {
+    seconds -= members.front().member->latency();
+  }
+  for (;;) {
+    std::optional<std::size_t> best;
+    double best_gain = 0;
+    for (std::size_t n = 0; n < candidates.size(); ++n) {
+      if (kept[n] < candidates[n].size()) {
+        const auto& [next, weight] = candidates[n][kept[n]];
+        const double gain =
+            weight * weight / static_cast<double>(kept[n] * (kept[n] + 1)) / next->latency();
+        if (next->latency() <= seconds && gain > best_gain) {
+          best = n;
+          best_gain = gain;
+        }
+      }
+    }
+    if (!best) {
+      break;
+    }
+    seconds -= candidates[*best][kept[*best]++].member->latency();
+  }
+  for (std::size_t n = 0; n < candidates.size(); ++n) {
+    const double factor = static_cast<double>(candidates[n].size()) / static_cast<double>(kept[n]);
+    candidates[n].resize(kept[n]);
+    for (WeightedMember& member : candidates[n]) {
+      member.weight *= factor;
+    }
+  }
+}
+
 }  // namespace
 
 Selection select_ensemble(const Portfolio& portfolio, std::span<const FitRecord> done) {
@@ -37,7 +76,7 @@ Selection select_ensemble(const Portfolio& portfolio, std::span<const FitRecord>
       !leaders.empty()) {
     const std::size_t folds =
         portfolio.is_temporal ? 1 : history.candidates().at(leaders.front()).folds.size();
-    selection = history.compare(leaders, static_cast<std::uint32_t>(folds));
+    selection = history.compare_within_limit(leaders, static_cast<std::uint32_t>(folds));
   }
   const std::vector<CandidateResult> weighted = std::exchange(selection.candidates, {});
   for (const auto& [candidate, fits] : history.candidates()) {
@@ -62,7 +101,7 @@ std::vector<WeightedMember> assemble_ensemble(const Portfolio& portfolio,
                                               std::span<const FitRecord> done,
                                               const Selection& selection) {
   const CompletedFits history(portfolio, done);
-  std::vector<WeightedMember> members;
+  std::vector<std::vector<WeightedMember>> candidates;
   for (const CandidateResult& result : selection.candidates) {
     if (result.weight == 0) {
       continue;
@@ -74,12 +113,16 @@ std::vector<WeightedMember> assemble_ensemble(const Portfolio& portfolio,
         has_classes(portfolio.problem().objective) && !of_refits.rows.empty()
             ? calibrate(of_refits)
             : result.inverse_temperature;
-    for (const FitRecord* fit : fits.refits.empty() ? fits.folds : fits.refits) {
+    std::vector<WeightedMember>& members = candidates.emplace_back();
+    for (const FitRecord* fit : fits.members()) {
       // All weighted candidates have equally many members.
       members.push_back({learner->member(fit->parameters, inverse_temperature), result.weight});
     }
   }
-  return members;
+  if (portfolio.latency_max > 0) {
+    keep_affordable_members(candidates, portfolio.latency_max - base_latency(portfolio.problem()));
+  }
+  return std::ranges::to<std::vector>(std::views::join(candidates));
 }
 
 }  // namespace gradmill::ml

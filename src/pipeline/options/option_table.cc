@@ -273,7 +273,10 @@ std::vector<Option> recipe_rows() {
        .is_common = true,
        .scopes = {&scope::kEnsemble},
        .excludes = "search",
-       .store = [](Target to, Value value) { to.budget = value.duration(); }},
+       .store =
+           [](Target to, Value value) {
+             to.budget = std::chrono::round<std::chrono::milliseconds>(value.duration());
+           }},
       {.name = "search",
        .type = OptionType::kInteger,
        .range = {.least = 0, .most = ml::kFurtherCandidatesMax, .whole = true},
@@ -282,6 +285,13 @@ std::vector<Option> recipe_rows() {
        .scopes = {&scope::kEnsemble},
        .store = [](Target to,
                    Value value) { to.search = static_cast<std::uint32_t>(value.number()); }},
+      {.name = "max_latency",
+       .type = OptionType::kDuration,
+       .range = {0.001, kMillisecondsMax},
+       .help = "keep only as many members as can predict one row in this time, e.g. 20us",
+       .scopes = {&scope::kTables, &scope::kEnsemble},
+       .excludes = "backbone",
+       .store = [](Target to, Value value) { to.max_latency = value.duration().count() / 1000; }},
       {.name = "monotone",
        .type = OptionType::kMapping,
        .help = "numeric columns with which the prediction may only rise or fall, e.g. "

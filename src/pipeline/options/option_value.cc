@@ -42,7 +42,7 @@ double OptionValue::number() const {
   return *parsed;
 }
 
-std::chrono::milliseconds OptionValue::duration() const {
+std::chrono::duration<double, std::milli> OptionValue::duration() const {
   const std::optional<double> parsed = parse_milliseconds(text_);
   if (!parsed) {
     reject("a duration such as 50ms, 3s or 2min");
@@ -52,7 +52,7 @@ std::chrono::milliseconds OptionValue::duration() const {
                        option_.range.least,
                        std::floor(option_.range.most / 60'000)));
   }
-  return std::chrono::milliseconds(std::llround(*parsed));
+  return std::chrono::duration<double, std::milli>(*parsed);
 }
 
 std::size_t OptionValue::choice_index() const {

@@ -25,7 +25,7 @@ class OptionValue {
   [[nodiscard]] bool flag() const;
   [[nodiscard]] double number() const;
   [[nodiscard]] std::uint32_t integer() const { return static_cast<std::uint32_t>(number()); }
-  [[nodiscard]] std::chrono::milliseconds duration() const;
+  [[nodiscard]] std::chrono::duration<double, std::milli> duration() const;
   /// Returns the position among the choices. Hyphens and underscores are interchangeable.
   template <class Enumeration = std::size_t>
   [[nodiscard]] Enumeration choice() const {

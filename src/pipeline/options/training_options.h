@@ -72,6 +72,7 @@ struct TrainingOptions {
   std::set<std::string> learners;
   /// The columns with which a prediction must not fall (1) or must not rise (-1).
   std::map<std::string, int> monotone;
+  double max_latency = 0;   ///< In seconds, or 0; see ml::Portfolio::latency_max.
   std::uint64_t slots = 1;  ///< The tasks that the job can run at once. Only `budget` uses it.
   /// The number of candidates beyond those of the default preset. If unset, the preset decides.
   std::optional<std::uint32_t> search;

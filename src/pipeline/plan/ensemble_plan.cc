@@ -149,6 +149,7 @@ Training plan_ensemble(Planning& planning) {
   Diagnostics& notes = planning.schema.notes;
   std::ranges::move(learner_notes(shape, planning.options), std::back_inserter(notes));
   std::ranges::move(limit_parameters(recipe), std::back_inserter(notes));
+  check_latency_limit(recipe.portfolio);
   EnsemblePlan plan;
   plan.cross_names = std::move(crosses.names);
   plan.portfolio = std::move(recipe.portfolio);

@@ -218,6 +218,7 @@ EnsembleRecipe ensemble_recipe(const DataShape& data, const TrainingOptions& opt
 
   ml::Portfolio portfolio = is_large(data) ? large_table_portfolio(data, options, rules)
                                            : small_table_portfolio(data, rules);
+  portfolio.latency_max = options.max_latency;
   portfolio.is_temporal = !options.columns.time.empty();
   std::vector<Candidate> candidates = listed_candidates(data, options, networks);
   const std::vector<Candidate> further =

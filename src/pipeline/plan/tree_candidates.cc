@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "ml/crosses/cross.h"
+#include "ml/latency.h"
+#include "ml/learners/trees/tree_learner.h"
 #include "pipeline/plan/candidates.h"
 
 namespace gradmill::pipeline {
@@ -108,8 +110,16 @@ ml::TreeConfig make_trees(const TreeRecipe& recipe,
   config.min_child_weight = recipe.min_child_weight;
   config.l2 = recipe.l2;
   config.nodes_max = recipe.nodes_max;
-  return training_shard_count(data, options) > 1 ? sharded_trees(config, options.is_thorough())
-                                                 : config;
+  if (training_shard_count(data, options) > 1) {
+    config = sharded_trees(config, options.is_thorough());
+  }
+  // Fewer and longer steps let one member meet a limit on the latency.
+  while (options.max_latency > 0 && config.rounds >= 32 &&
+         ml::base_latency(config.problem) + ml::TreeLearner(config).cost(1).latency_max >
+             options.max_latency) {
+    set_rounds(config, config.rounds * 3 / 4);
+  }
+  return config;
 }
 
 std::vector<TreeRecipe> default_trees(const DataShape& data, const TrainingOptions& options) {

@@ -67,7 +67,8 @@ nlohmann::ordered_json MlpLearner::summary() const {
 FitCost MlpLearner::cost(std::uint64_t rows) const {
   return {fit_work(config_, rows),
           member_spec(config_).parameter_size(),
-          checkpoint_bytes_max(config_)};
+          checkpoint_bytes_max(config_),
+          network_latency(member_spec(config_))};
 }
 
 LearnerData MlpLearner::prepare(const BorrowedShard& shard) const {

@@ -3,6 +3,7 @@
 
 #include <string>
 
+#include "ml/latency.h"
 #include "ml/member.h"
 #include "ml/member_spec.h"
 #include "ml/training_config.h"
@@ -28,6 +29,7 @@ class MlpMember final : public Member {
   [[nodiscard]] std::vector<Tensor> tensors() const override;
   [[nodiscard]] MemberSettings settings() const override;
   [[nodiscard]] std::uint32_t cross_inputs() const override { return spec_.inputs.cross_inputs; }
+  [[nodiscard]] double latency() const override { return network_latency(spec_); }
   [[nodiscard]] std::unique_ptr<const PreparedMember> prepare(
       const Problem& problem) const override;
 

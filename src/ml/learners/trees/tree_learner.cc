@@ -6,6 +6,7 @@
 #include "base/json_codec.h"
 #include "ml/config_check.h"
 #include "ml/config_fields.h"
+#include "ml/latency.h"
 #include "ml/learners/trees/boosting.h"
 #include "ml/learners/trees/tree_inputs.h"
 #include "ml/learners/trees/tree_member.h"
@@ -120,7 +121,9 @@ FitCost TreeLearner::cost(std::uint64_t rows) const {
       (config_.inputs.dense_inputs() + 20);
   return {kWorkPerValue * values * rounds * static_cast<double>(trees) * config_.depth / 6,
           parameters,
-          parameters * sizeof(float) + kOtherBytesMax};
+          parameters * sizeof(float) + kOtherBytesMax,
+          forest_latency(config_.inputs,
+                         static_cast<double>(trees * config_.rounds + last_trees) * config_.depth)};
 }
 
 LearnerData TreeLearner::prepare(const BorrowedShard& shard) const {

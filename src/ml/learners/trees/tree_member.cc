@@ -7,6 +7,7 @@
 #include <fmt/core.h>
 
 #include "ml/ensemble/byte_archive.h"
+#include "ml/latency.h"
 #include "ml/learners/trees/tree_inputs.h"
 #include "ml/member_settings.h"
 #include "ml/numerics/exact_math.h"
@@ -179,6 +180,11 @@ MemberSettings TreeMember::settings() const {
   MemberSettings all = member_settings(spec_.inputs, spec_.output);
   all["depth"] = std::to_string(spec_.depth);
   return all;
+}
+
+double TreeMember::latency() const {
+  return forest_latency(spec_.inputs,
+                        static_cast<double>(parameters_.forest.trees()) * spec_.depth);
 }
 
 std::unique_ptr<const PreparedMember> TreeMember::prepare(const Problem& /*problem*/) const {
