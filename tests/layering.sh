@@ -64,7 +64,8 @@ declare -A allowed=(
   [job/workflow]="job protocol"
 
   [pipeline]="pipeline/embed pipeline/evaluate pipeline/options pipeline/plan pipeline/predict pipeline/read
-              pipeline/split pipeline/vision pipeline/workflow job/* model/formats model/pretrained protocol table/*"
+              pipeline/split pipeline/vision pipeline/workflow job/* model/exchange model/formats model/pretrained protocol
+              table/*"
   [pipeline/embed]="pipeline/encode pipeline/options pipeline/read pipeline/split pipeline/workflow base/formats
                     job/prediction ml model/formats model/pretrained protocol"
   [pipeline/encode]="pipeline/plan pipeline/split base/formats job ml model/evaluation model/formats protocol table/*"

@@ -19,7 +19,8 @@ gradmill_sources(gradmill_pipeline_prediction
           predict/class_decision.cc predict/output_columns.cc predict/prediction_input.cc predict/prediction_json.cc
           predict/prediction_writer.cc predict/row_details.cc predict/stored_output.cc prediction_job.cc)
 gradmill_sources(gradmill_pipeline_exchange
-  SOURCES options/option_table.cc options/option_value.cc options/preset.cc options/training_options.cc)
+  SOURCES options/model_recipe.cc options/option_table.cc options/option_value.cc options/preset.cc
+          options/training_options.cc)
 
 set(REPORT_PAGE "${PROJECT_SOURCE_DIR}/web/dist/report.html")
 file(SHA256 "${REPORT_PAGE}" REPORT_PAGE_SHA256)

@@ -34,7 +34,7 @@ class DataPreparer final : public job::Preparer {
       const SourcePlan& plan = *specification.source();
       Manifest manifest = Manifest::decode(*runner.load(plan.manifest).bytes);
       add_objects(manifest, runner);
-      TrainingOptions options = parse_training_options(plan.options);
+      TrainingOptions options = parse_training_options(plan.options, plan.precedent);
       options.feature_bytes_max = manifest.limits.feature_bytes;
       options.stop = stop;
       TrainingJob job = manifest.images.empty() ? prepare_table(plan, manifest, options, runner)
@@ -129,7 +129,7 @@ void check_source(const JobSpecification& specification, const BlobLoader& load)
     return;
   }
   const auto& plan = std::get<SourcePlan>(specification.plan);
-  const TrainingOptions options = parse_training_options(plan.options);
+  const TrainingOptions options = parse_training_options(plan.options, plan.precedent);
   require_input(plan.trains_network == options.trains_image_network() &&
                     (!plan.trains_network || plan.backbone.has_value() == options.fine_tune),
                 "the job's options do not match its plan");

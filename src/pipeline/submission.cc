@@ -6,6 +6,7 @@
 #include "base/mapped_file.h"
 #include "base/processors.h"
 #include "base/spilled_bytes.h"
+#include "model/exchange/model_format.h"
 #include "pipeline/embed/head_training.h"
 #include "pipeline/options/option_scope.h"
 #include "pipeline/read/idx_images.h"
@@ -379,17 +380,34 @@ class JobCreator {
   std::map<std::string, ObjectVersion> objects_;  // Those that are not in the manifest yet.
   FileContents object_contents_;                  // Of all objects at the input's URLs.
   Blob last_chunk_;                               // Consecutive small files share a chunk.
-  SourcePlan plan_ = {.options = options_.values};
+  SourcePlan plan_ = {.options = options_.values, .precedent = options_.precedent};
   Manifest manifest_;
   TrainingJob job_;
 };
 
 }  // namespace
 
+formats::ModelFile read_local_model(const std::string& name) {
+  for (const std::string& path : {name + ".safetensors", name}) {
+    if (std::error_code failure; std::filesystem::is_regular_file(path, failure)) {
+      return exchange::read_model_snapshot(path);
+    }
+  }
+  throw Error(ErrorCode::kNotFound, "there is no model file " + quoted_value(name, 200));
+}
+
 TrainingJob create_training_job(TrainingInput input,
                                 const TrainingOptions& options,
                                 const Resolvers& resolvers) {
-  return std::visit(JobCreator(options, resolvers), std::move(input));
+  if (options.recipe_from.empty()) {
+    return std::visit(JobCreator(options, resolvers), std::move(input));
+  }
+  const formats::ModelFile earlier = resolvers.model(options.recipe_from);
+  TrainingOptions repeated = parse_training_options(
+      options.values, {ModelRecipe::of(earlier, options.recipe_from).text()});
+  repeated.feature_bytes_max = options.feature_bytes_max;
+  repeated.stop = options.stop;
+  return std::visit(JobCreator(repeated, resolvers), std::move(input));
 }
 
 std::optional<table::Schema> describe_image_folders(DataPaths paths,

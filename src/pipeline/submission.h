@@ -24,6 +24,10 @@ struct StoredFile {
   FileContent content;
 };
 
+/// Reads the model file `name`, with or without .safetensors. Throws Error(kNotFound) if there is
+/// none, and Error(kInvalidInput) if it is malformed.
+[[nodiscard]] formats::ModelFile read_local_model(const std::string& name);
+
 /// Looks up the names that a user gives. The defaults know only this machine. The functions throw
 /// Error(kNotFound), and the errors of the store or the network.
 struct Resolvers {
@@ -39,6 +43,8 @@ struct Resolvers {
   std::function<Backbone(const std::string&)> backbone = [](const std::string& source) {
     return local_backbone(source, {});
   };
+  /// Reads a model whose recipe is to be repeated.
+  std::function<formats::ModelFile(const std::string&)> model = read_local_model;
   /// Called with the tables that will be read, so that an interface can reject them early.
   std::function<void(const DataFiles&)> check_files = [](const DataFiles&) {};
   /// Throws Error(kInvalidInput) with the install command if the job's executor cannot train image

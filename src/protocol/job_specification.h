@@ -13,6 +13,7 @@
 #include "ml/ensemble/portfolio.h"
 #include "ml/training/server_optimizer.h"
 #include "ml/training_config.h"
+#include "protocol/precedent.h"
 #include "protocol/prediction.h"
 
 namespace gradmill {
@@ -62,6 +63,7 @@ struct SourcePlan {
   std::string runtime{};
   /// Whether the job trains all weights of an image network, instead of a head on embeddings.
   bool trains_network = false;
+  Precedent precedent{};
 };
 
 /// What the plans of a single network and of an ensemble have in common.
@@ -104,6 +106,9 @@ struct EnsemblePlan : TrainingPlan {
   std::vector<BlobRef> cell_sums{};
   /// Describes each of their crosses to users. The text is empty for a single column.
   std::vector<std::string> cross_names{};
+  // The model stores these JSON objects, so that it can be retrained; see pipeline::ModelRecipe.
+  std::string recipe{};  ///< The options and the crosses. Empty if the job has a backbone.
+  std::vector<std::string> candidate_recipes{};  ///< One for each of the portfolio's candidates.
 };
 
 /// A job as submitted. Immutable.

@@ -16,6 +16,7 @@ void visit_fields(MaybeConst<SourcePlan> auto& plan, const auto& field) {
   field("backbone_info", plan.backbone_info);
   field("runtime", plan.runtime);
   field("trains_network", plan.trains_network);
+  field("precedent", plan.precedent);
 }
 
 void visit_training_fields(auto& plan, const auto& field) {
@@ -69,6 +70,8 @@ void visit_fields(MaybeConst<EnsemblePlan> auto& plan, const auto& field) {
   field("spans_magnitudes", plan.portfolio.goal.spans_magnitudes);
   field("cell_sums", plan.cell_sums);
   field("cross_names", plan.cross_names);
+  field("recipe", plan.recipe);
+  field("candidate_recipes", plan.candidate_recipes);
   field("runtime", plan.runtime);
 }
 
@@ -167,6 +170,7 @@ Digest job_digest(JobSpecification specification) {
   }
   if (EnsemblePlan* const plan = specification.ensemble()) {
     plan->runtime.clear();
+    plan->recipe.clear();
   }
   return sha256(encode_specification(specification));
 }

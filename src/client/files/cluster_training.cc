@@ -10,6 +10,7 @@
 #include "client/files/download.h"
 #include "client/files/model_argument.h"
 #include "client/link/cluster_buckets.h"
+#include "client/link/cluster_model.h"
 #include "client/link/lookups.h"
 #include "pipeline/embed/backbone_source.h"
 #include "protocol/model_name.h"
@@ -101,6 +102,11 @@ pipeline::Resolvers cluster_resolvers(CoordinatorClient& link,
   resolvers.buckets = std::make_shared<ClusterBuckets>(link);
   resolvers.backbone = [&link, options](const std::string& name) {
     return pipeline::registered_backbone(resolve_backbone(link, name, options));
+  };
+  resolvers.model = [&link](const std::string& name) {
+    const std::optional<std::string> file = resolve_model_file(name, /*is_local=*/false, link);
+    return file ? pipeline::read_local_model(*file)
+                : fetch_model(link, find_served_model(link, name).file);
   };
   resolvers.check_finetune = [&link, nodes] {
     wire::check_finetune_nodes(find_nodes(link), nodes);

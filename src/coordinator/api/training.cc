@@ -59,6 +59,10 @@ pipeline::Resolvers coordinator_resolvers(Call& call, const NodeFilter& nodes) {
     return pipeline::registered_backbone(*backend.predictor.served(
         resolve_backbone(backend.coordinator, backend.preparations, name, user)));
   };
+  resolvers.model = [&backend](const std::string& name) {
+    const BlobRef file = backend.predictor.served(name)->file;
+    return formats::decode_model(backend.coordinator.results().get_blob(file).bytes, name);
+  };
   resolvers.check_finetune = [&backend, nodes] {
     wire::check_finetune_nodes(backend.coordinator.membership().nodes(), nodes);
   };

@@ -279,13 +279,17 @@ std::uint32_t Portfolio::members() const {
   return members_max > 0 ? std::min(members_max, folds()) : folds();
 }
 
-LearnerPtr Portfolio::candidate(std::uint32_t index) const {
+std::pair<std::uint32_t, std::uint32_t> Portfolio::origin(std::uint32_t index) const {
   if (is_further(index)) {
-    return candidates[index - listed()];
+    return {index - listed(), 0};
   }
   const std::uint32_t position = index < 2 * listed() ? index : index - further;
-  std::uint32_t steps = position / listed();
-  LearnerPtr learner = steps <= kGrowthStepsMax ? candidates[position % listed()] : nullptr;
+  return {position % listed(), position / listed()};
+}
+
+LearnerPtr Portfolio::candidate(std::uint32_t index) const {
+  auto [position, steps] = origin(index);
+  LearnerPtr learner = steps <= kGrowthStepsMax ? candidates[position] : nullptr;
   for (; steps > 0 && learner != nullptr; --steps) {
     learner = learner->larger(growth_of(*this));
   }

@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "ml/ensemble/fit_record.h"
@@ -57,6 +58,8 @@ struct Portfolio {
   /// ones are next. Each later step of growth follows, with n candidates.
   /// Returns null if the learner offers no such candidate.
   [[nodiscard]] LearnerPtr candidate(std::uint32_t index) const;
+  /// Returns the position in `candidates` from which candidate() starts, and its steps of growth.
+  [[nodiscard]] std::pair<std::uint32_t, std::uint32_t> origin(std::uint32_t index) const;
   [[nodiscard]] bool is_further(std::uint32_t index) const {
     return index >= 2 * listed() && index < 2 * listed() + further;
   }

@@ -8,6 +8,7 @@
 
 #include "base/error.h"
 #include "base/formats/strict_json.h"
+#include "base/json_codec.h"
 #include "base/number_text.h"
 #include "base/plain_text.h"
 #include "ml/config_names.h"
@@ -66,6 +67,26 @@ std::string hyperparameters_text(const JobSpecification& specification,
     text.append(text.empty() ? "" : ", ").append(name).append(" ").append(value);
   }
   return text;
+}
+
+/// Completes EnsemblePlan::recipe with the candidates that have weight. Returns "" if there is
+/// none.
+std::string recipe_text(const EnsemblePlan& plan, const ml::Selection& selection) try {
+  nlohmann::json recipe = parse_json(plan.recipe);
+  for (const ml::CandidateResult& result : selection.candidates) {
+    if (result.weight > 0) {
+      const auto [position, steps] = plan.portfolio.origin(result.candidate);
+      nlohmann::json candidate = parse_json(plan.candidate_recipes.at(position));
+      if (steps > 0) {
+        candidate["growth_steps"] = steps;
+        candidate["grows_gradually"] = plan.portfolio.growth_steps > 0;
+      }
+      recipe["candidates"].push_back(std::move(candidate));
+    }
+  }
+  return recipe.dump();
+} catch (const std::exception&) {
+  return "";  // Predictions do not depend on the recipe.
 }
 
 std::string rounded_text(double value) {
@@ -248,6 +269,10 @@ formats::ModelFile trained_model(const JobSpecification& specification,
       specification.learner()->problem(), trained.members, job_metadata(specification, outcome)};
   formats::store_decision(outcome.decision, model);
   model.metadata["hyperparameters"] = hyperparameters_text(specification, trained.selection);
+  if (const EnsemblePlan* const plan = specification.ensemble();
+      plan != nullptr && !plan->recipe.empty()) {
+    model.metadata["recipe"] = recipe_text(*plan, trained.selection);
+  }
   std::string residuals = outcome.intervals.residual_quantiles.empty()
                               ? residual_quantiles(model.problem, trained.selection.out_of_fold)
                               : outcome.intervals.residual_quantiles;

@@ -285,6 +285,12 @@ std::vector<Option> recipe_rows() {
        .scopes = {&scope::kEnsemble},
        .store = [](Target to,
                    Value value) { to.search = static_cast<std::uint32_t>(value.number()); }},
+      {.name = "recipe_from",
+       .placeholder = "MODEL",
+       .help = "retrain the columns, options and chosen candidates of this model, without "
+               "searching again",
+       .scopes = {&scope::kTables, &scope::kEnsemble},
+       .store = [](Target to, Value value) { to.recipe_from = value.text(); }},
       {.name = "max_latency",
        .type = OptionType::kDuration,
        .range = {0.001, kMillisecondsMax},

@@ -144,6 +144,22 @@ void check_image_network_options(const TrainingOptions& chosen) {
   }
 }
 
+void adopt_recipe(ModelRecipe recipe, TrainingOptions& options) {
+  for (const char* const name : {"backbone", "budget", "search"}) {
+    if (options.values.contains(name)) {
+      throw conflicting_options("recipe_from", name);
+    }
+  }
+  options.columns.expected_features = recipe.features;
+  options.columns.expected_others = recipe.other_columns;
+  for (const auto& [column, type] : recipe.features) {
+    if (type == table::ColumnType::kCategory || type == table::ColumnType::kText) {
+      options.columns.types.try_emplace(column, type);  // Any values can be read as these.
+    }
+  }
+  options.recipe = std::move(recipe);
+}
+
 /// Checks the scopes that do not depend on the data.
 void check_known_scopes(const TrainingOptions& options) {
   const OptionValues& values = options.values;
@@ -188,7 +204,12 @@ void check_complete(const TrainingOptions& options, const Preset& preset) {
 
 }  // namespace
 
-TrainingOptions parse_training_options(const OptionValues& values) {
+TrainingOptions parse_training_options(OptionValues values, const Precedent& precedent) {
+  std::optional<ModelRecipe> recipe;
+  if (!precedent.recipe.empty()) {
+    recipe = ModelRecipe::from_text(precedent.recipe);
+    values = recipe->complete(std::move(values));
+  }
   // Some values select the defaults, which all values then override.
   const TrainingOptions chosen = with_values({}, values);
   check_scope(values, scope::kImageNetworks, chosen.trains_image_network());
@@ -216,6 +237,10 @@ TrainingOptions parse_training_options(const OptionValues& values) {
                            {"learners", "trees", "omit it, or use {}"});
     }
     options.learners = {"trees"};
+  }
+  options.precedent = precedent;
+  if (recipe) {
+    adopt_recipe(*std::move(recipe), options);
   }
   options.uses_preset_learning_rate = !values.contains("learning_rate");
   check_known_scopes(options);

@@ -15,6 +15,8 @@
 #include "gradmill/options.h"
 #include "ml/training/server_optimizer.h"
 #include "ml/training_config.h"
+#include "pipeline/options/model_recipe.h"
+#include "protocol/precedent.h"
 #include "table/profile/schema.h"
 #include "table/read/read_options.h"
 
@@ -47,7 +49,11 @@ struct ClassWeights {
 
 /// The options from which create_training_job() builds a job.
 struct TrainingOptions {
-  OptionValues values;  ///< What parse_training_options() received.
+  OptionValues values;      ///< What parse_training_options() received.
+  Precedent precedent;      ///< Likewise.
+  std::string recipe_from;  ///< The user's name for the model whose recipe is repeated.
+  /// The recipe of `precedent`, whose options are among the `values`.
+  std::optional<ModelRecipe> recipe;
   table::ReadOptions reading;
   table::SchemaOptions columns;
   /// The number of classes, if declared by the user. Labels are then integers in [0, classes).
@@ -109,9 +115,10 @@ struct TrainingOptions {
   }
 };
 
-/// Validates `values` against the option table, and completes them from the strategy and the
-/// preset. A pure function. Throws Error(kInvalidInput) for an option that is unknown, invalid,
-/// missing or, as far as is known without the data, inapplicable.
-[[nodiscard]] TrainingOptions parse_training_options(const OptionValues& values);
+/// Validates `values` against the option table, and completes them from the recipe of
+/// `precedent`, the strategy and the preset. A pure function. Throws Error(kInvalidInput) for an
+/// option that is unknown, invalid, missing or, as far as is known without the data, inapplicable.
+[[nodiscard]] TrainingOptions parse_training_options(OptionValues values,
+                                                     const Precedent& precedent = {});
 
 }  // namespace gradmill::pipeline

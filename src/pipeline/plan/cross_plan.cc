@@ -114,12 +114,30 @@ ml::SearchOptions search_options(const Planning& planning, const DataShape& shap
   // In a small table, each further input costs accuracy, and learners find smooth effects
   // themselves. The fast preset cannot compare a network without crosses, so it needs more
   // evidence.
-  return {.crosses_max = shape.rows < kRowsToCrossMin ? 0 : kCrossesMax,
+  return {.crosses_max = shape.rows < kRowsToCrossMin || planning.options.recipe ? 0 : kCrossesMax,
           .gain_min = is_large(shape)                            ? 1e-3
                       : planning.options.effort == Effort::kFast ? 2e-2
                                                                  : 3e-3,
           .starts_nominal = !is_large(shape),
           .stop = planning.options.stop};
+}
+
+/// Omits each cross with a key that the table lacks, because a column or its bins have changed.
+std::vector<ml::FoundCross> find_named_crosses(std::span<const NamedCross> named,
+                                               const SampleKeys& keys) {
+  std::vector<ml::FoundCross> crosses;
+  for (const NamedCross& cross : named.first(std::min(named.size(), kCrossesMax))) {
+    ml::FoundCross found = {{}, cross.prior_rows};
+    for (const std::string& name : cross.keys) {
+      const auto key = std::ranges::find(keys.described, name, &DescribedKey::name);
+      found.keys.push_back(static_cast<std::size_t>(key - keys.described.begin()));
+    }
+    if (found.keys.size() > 1 && found.prior_rows >= 0 &&
+        !std::ranges::contains(found.keys, keys.described.size())) {
+      crosses.push_back(std::move(found));
+    }
+  }
+  return crosses;
 }
 
 /// A cross with a date, such as the weather of one day in one town, says nothing about later rows.
@@ -151,12 +169,13 @@ CrossChoice plan_crosses(Planning& planning,
                          DataShape& shape) {
   CrossChoice choice;
   const table::Schema& schema = planning.schema;
+  const std::optional<ModelRecipe>& recipe = planning.options.recipe;
   const ml::SearchOptions options = search_options(planning, shape);
+  const bool has_crosses = recipe ? !recipe->crosses.empty() : options.crosses_max > 0;
   const bool has_ids = count_fields(shape.inputs, ml::InputEncoding::kEmbedding) +
                            count_fields(shape.inputs, ml::InputEncoding::kCode) >
                        0;
-  if (shape.inputs.empty() || shape.outputs > ml::kCrossLabelsMax ||
-      (options.crosses_max == 0 && !has_ids)) {
+  if (shape.inputs.empty() || shape.outputs > ml::kCrossLabelsMax || (!has_crosses && !has_ids)) {
     return choice;
   }
   std::vector<std::size_t> monotone = shape.increasing_values;
@@ -165,7 +184,7 @@ CrossChoice plan_crosses(Planning& planning,
                                       planning.sample(),
                                       rows,
                                       schema.time ? schema.columns[*schema.time].name : "",
-                                      options.crosses_max > 0,
+                                      has_crosses || shape.rows >= kRowsToCrossMin,
                                       monotone);
   if (keys.searched.empty() || (schema.time && !keys.periods)) {
     return choice;
@@ -181,8 +200,11 @@ CrossChoice plan_crosses(Planning& planning,
   // The sample says too little about cells that are rare in it to extrapolate much further.
   const double growth =
       std::clamp(static_cast<double>(shape.rows) / static_cast<double>(rows.size()), 1.0, 3.0);
-  const ml::SearchResult found = ml::search_crosses(
+  ml::SearchResult found = ml::search_crosses(
       keys.searched, {labels, search_halves(groups, keys, rows.size()), growth}, options);
+  if (recipe) {
+    found.crosses = find_named_crosses(recipe->crosses, keys);
+  }
 
   const auto add = [&](std::span<const std::size_t> indices, double prior_rows) {
     ml::Cross& cross = plan.crosses.emplace_back(ml::Cross{{}, std::clamp(prior_rows, 1.0, 20.0)});
@@ -210,6 +232,10 @@ CrossChoice plan_crosses(Planning& planning,
   shape.single_inputs = inputs();
   for (const ml::FoundCross& cross : found.crosses) {
     add(cross.keys, cross.prior_rows);
+    NamedCross& named = choice.found.emplace_back(NamedCross{{}, cross.prior_rows});
+    for (const std::size_t key : cross.keys) {
+      named.keys.push_back(keys.described[key].name);
+    }
   }
   if (const std::size_t count = found.crosses.size(); count > 0) {
     planning.note({.code = "crosses",

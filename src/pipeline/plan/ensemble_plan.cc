@@ -112,6 +112,27 @@ RowPlacement hash_folds(const Planning& planning, EnsembleRecipe& recipe) {
   return placement;
 }
 
+/// Returns the options that a recipe keeps. What was inferred or given by position gets a name.
+OptionValues recipe_options(const Planning& planning) {
+  const table::Schema& schema = planning.schema;
+  OptionValues values = planning.options.values;
+  std::erase_if(values, [](const auto& entry) { return !is_recipe_option(entry.first); });
+  values["label"] = join_list(planning.signature.encoder.header().targets);
+  values["seed"] = std::to_string(planning.options.rule.seed);
+  values["task"] = schema.has_classes() ? "classification" : "regression";
+  if (!schema.target_classes.empty()) {
+    values.erase("task");
+  }
+  for (const auto& [option, column] : {std::pair("group", schema.group),
+                                       std::pair("time", schema.time),
+                                       std::pair("sample_weight", schema.weight)}) {
+    if (values.contains(option) && column) {
+      values[option] = schema.columns[*column].name;
+    }
+  }
+  return values;
+}
+
 }  // namespace
 
 Training plan_ensemble(Planning& planning) {
@@ -152,6 +173,11 @@ Training plan_ensemble(Planning& planning) {
   check_latency_limit(recipe.portfolio);
   EnsemblePlan plan;
   plan.cross_names = std::move(crosses.names);
+  if (!planning.is_head()) {
+    plan.recipe = ModelRecipe{recipe_options(planning), std::move(crosses.found)}.text();
+    std::ranges::transform(
+        recipe.candidates, std::back_inserter(plan.candidate_recipes), &Candidate::text);
+  }
   plan.portfolio = std::move(recipe.portfolio);
   training.specification.plan = std::move(plan);
   return training;

@@ -119,6 +119,23 @@ std::vector<Candidate> listed_candidates(const DataShape& data,
   return candidates;
 }
 
+std::vector<Candidate> repeated_candidates(const DataShape& data, const TrainingOptions& options) {
+  std::vector<Candidate> candidates;
+  for (const std::string& text : options.recipe.value().candidates) {
+    Candidate candidate = Candidate::from_text(text);
+    const bool is_trees = std::holds_alternative<TreeRecipe>(candidate.recipe);
+    if ((options.learners.empty() || options.learners.contains(is_trees ? "trees" : "mlp")) &&
+        (!is_trees || has_table_columns(data))) {
+      candidates.push_back(std::move(candidate));
+    }
+  }
+  if (candidates.empty()) {
+    throw invalid_option("recipe_from",
+                         "none of the model's candidates suits these options and columns; omit it");
+  }
+  return candidates;
+}
+
 std::vector<Candidate> further_candidates(const DataShape& data,
                                           const TrainingOptions& options,
                                           const NetworkRecipe& first,
@@ -192,7 +209,7 @@ void check_latency_limit(const ml::Portfolio& portfolio) {
 }
 
 Diagnostics learner_notes(const DataShape& data, const TrainingOptions& options) {
-  if (has_default_learners(data, options) && !are_trees_affordable(data)) {
+  if (has_default_learners(data, options) && !options.recipe && !are_trees_affordable(data)) {
     return {
         {.code = "trees_skipped",
          .message =

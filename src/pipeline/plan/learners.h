@@ -24,6 +24,11 @@ void check_learners(const DataShape& data, const TrainingOptions& options);
                                                        const TrainingOptions& options,
                                                        std::span<const NetworkRecipe> networks);
 
+/// Returns the candidates of `options.recipe`, except those of learners that the options exclude.
+/// Throws Error(kInvalidInput) if none remains, or if they are malformed.
+[[nodiscard]] std::vector<Candidate> repeated_candidates(const DataShape& data,
+                                                         const TrainingOptions& options);
+
 /// Returns the further candidates of ladder.h that suit the job and are not yet `listed`. Without
 /// table columns, they vary the `first` network. Throws Error(kInvalidInput) if a search or a
 /// budget finds none.

@@ -54,10 +54,11 @@ void plan_columns(Planning& planning);
 struct CrossChoice {
   ml::CrossPlan plan{};              ///< Without its folds.
   std::vector<std::string> names{};  ///< See EnsemblePlan::cross_names.
+  std::vector<NamedCross> found{};   ///< The crosses of several columns, for the model's recipe.
 };
 
 /// Searches distinct `rows` of the sample, which form these `groups`, and sets the numbers of cross
-/// inputs in `shape`.
+/// inputs in `shape`. With a recipe, its crosses replace the search.
 [[nodiscard]] CrossChoice plan_crosses(Planning& planning,
                                        const model::Rows& rows,
                                        const RowGroups& groups,

@@ -220,11 +220,18 @@ EnsembleRecipe ensemble_recipe(const DataShape& data, const TrainingOptions& opt
                                            : small_table_portfolio(data, rules);
   portfolio.latency_max = options.max_latency;
   portfolio.is_temporal = !options.columns.time.empty();
-  std::vector<Candidate> candidates = listed_candidates(data, options, networks);
-  const std::vector<Candidate> further =
-      further_candidates(data, options, networks.front(), candidates);
-  candidates.append_range(further);
-  portfolio.further = static_cast<std::uint32_t>(further.size());
+  std::vector<Candidate> candidates;
+  if (options.recipe) {
+    candidates = repeated_candidates(data, options);
+    portfolio.pilot_folds = rules.front().members;
+    portfolio.may_grow = false;
+  } else {
+    candidates = listed_candidates(data, options, networks);
+    const std::vector<Candidate> further =
+        further_candidates(data, options, networks.front(), candidates);
+    candidates.append_range(further);
+    portfolio.further = static_cast<std::uint32_t>(further.size());
+  }
   for (const Candidate& candidate : candidates) {
     portfolio.candidates.push_back(make_learner(candidate, data, options, rules.front().members));
   }

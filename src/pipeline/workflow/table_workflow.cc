@@ -15,6 +15,8 @@ namespace gradmill::table {
 auto as_tuple(MaybeConst<SchemaOptions> auto& options) {
   return std::tie(options.label,
                   options.trailing_targets,
+                  options.expected_features,
+                  options.expected_others,
                   options.ignored,
                   options.types,
                   options.task,
@@ -44,6 +46,7 @@ struct PartitionRequest {
 /// The attachments are the profiles of the training table, and then those of the validation table.
 struct PlanRequest {
   OptionValues options{};
+  Precedent precedent{};
   table::SchemaOptions columns{};
   TableFacts facts{};
   DataLimits limits{};
@@ -64,6 +67,7 @@ auto as_tuple(MaybeConst<PartitionRequest> auto& request) {
 }
 auto as_tuple(MaybeConst<PlanRequest> auto& request) {
   return std::tie(request.options,
+                  request.precedent,
                   request.columns,
                   request.facts,
                   request.limits,
@@ -114,7 +118,7 @@ std::string plan_stage(const job::StageInput& input) {
       return encode_binary(revised);
     }
   }
-  TrainingOptions options = parse_training_options(request.options);
+  TrainingOptions options = parse_training_options(request.options, request.precedent);
   options.columns = request.columns;
   options.feature_bytes_max = request.limits.feature_bytes;
   options.slots = request.limits.slots;
@@ -309,6 +313,7 @@ class TableWorkflow {
   Input validation_ = {manifest_.files.validation, manifest_.parsed_validation};
   PlanRequest request_ = {
       source_.options.values,
+      source_.options.precedent,
       source_.options.columns,
       {manifest_.files, manifest_.has_appended_weights, source_.embedding_width, source_.backbone},
       manifest_.limits};

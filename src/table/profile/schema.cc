@@ -18,6 +18,7 @@
 #include "table/profile/column_roles.h"
 #include "table/profile/column_typing.h"
 #include "table/profile/diagnostics.h"
+#include "table/profile/expected_columns.h"
 #include "table/profile/label_order.h"
 #include "table/read/csv/text_input.h"
 
@@ -249,7 +250,10 @@ class SchemaInference {
 }  // namespace
 
 Schema infer_schema(Table& table, const SchemaOptions& options) {
-  return SchemaInference(table, options).find();
+  const SchemaOptions matched = with_expected_columns(table, options);
+  Schema schema = SchemaInference(table, matched).find();
+  report_changed_columns(matched, schema);
+  return schema;
 }
 
 void normalize_dates(Table& table, const Schema& schema) {

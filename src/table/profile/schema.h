@@ -47,6 +47,10 @@ struct SchemaOptions {
   bool tests_label_order = true;
   std::string date_format{};           ///< The strptime(3) format of every column that matches it.
   std::uint32_t trailing_targets = 0;  ///< If positive, this many last columns replace `label`.
+  /// If not empty, these are the features of an earlier model, with their types. Any other column
+  /// is ignored unless `types` names it, and the differences are reported.
+  std::map<std::string, ColumnType> expected_features{};
+  std::vector<std::string> expected_others{};  ///< The remaining columns of that model's table.
 };
 
 /// The inferred structure of a table, with the diagnostics to show to the user.
