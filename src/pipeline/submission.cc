@@ -396,6 +396,11 @@ formats::ModelFile read_local_model(const std::string& name) {
   throw Error(ErrorCode::kNotFound, "there is no model file " + quoted_value(name, 200));
 }
 
+std::string positive_label(const formats::ModelFile& model) {
+  const std::vector<std::string> labels = formats::labels_of(model);
+  return labels.size() == 2 ? labels.at(formats::decision_of(model).positive_class) : "";
+}
+
 TrainingJob create_training_job(TrainingInput input,
                                 const TrainingOptions& options,
                                 const Resolvers& resolvers) {
@@ -403,8 +408,12 @@ TrainingJob create_training_job(TrainingInput input,
     return std::visit(JobCreator(options, resolvers), std::move(input));
   }
   const formats::ModelFile earlier = resolvers.model(options.recipe_from);
-  TrainingOptions repeated = parse_training_options(
-      options.values, {ModelRecipe::of(earlier, options.recipe_from).text()});
+  Precedent precedent = {ModelRecipe::of(earlier, options.recipe_from).text(),
+                         options.precedent.positive_class};
+  if (precedent.positive_class.empty()) {
+    precedent.positive_class = positive_label(earlier);
+  }
+  TrainingOptions repeated = parse_training_options(options.values, precedent);
   repeated.feature_bytes_max = options.feature_bytes_max;
   repeated.stop = options.stop;
   return std::visit(JobCreator(repeated, resolvers), std::move(input));

@@ -28,6 +28,9 @@ struct StoredFile {
 /// none, and Error(kInvalidInput) if it is malformed.
 [[nodiscard]] formats::ModelFile read_local_model(const std::string& name);
 
+/// Returns the positive class of a model, or "" unless it has two classes.
+[[nodiscard]] std::string positive_label(const formats::ModelFile& model);
+
 /// Looks up the names that a user gives. The defaults know only this machine. The functions throw
 /// Error(kNotFound), and the errors of the store or the network.
 struct Resolvers {

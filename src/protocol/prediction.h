@@ -195,6 +195,11 @@ struct ServedModel {
   std::uint32_t positive_class = 1;  ///< See ml::Decision.
   /// On the coordinator, expires when the version is deleted. It owns the version's cache entries.
   std::weak_ptr<const void> registration{};
+
+  /// Returns the label of the positive class, or "" unless there are two classes.
+  [[nodiscard]] std::string positive_label() const {
+    return labels.size() == 2 ? labels.at(positive_class) : "";
+  }
 };
 
 /// Describes `model` as a function from images or texts to the embeddings of its backbone. Throws

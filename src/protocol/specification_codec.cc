@@ -154,17 +154,21 @@ JobSpecification decode_specification(std::string_view text) {
 
 Digest job_digest(JobSpecification specification) {
   // These fields do not affect the result, and may differ when the same job is submitted again.
-  std::visit(Overload{[](TrainingPlan& plan) {
-                        plan.table.warnings.clear();
-                        plan.table.validation_rows = {};
-                      },
-                      [](SourcePlan& plan) { plan.runtime.clear(); },
-                      [](PredictionPlan& plan) {
-                        plan.batch_rows = 0;
-                        plan.model.model.clear();
-                        plan.model.version = 0;
-                      }},
-             specification.plan);
+  std::visit(
+      Overload{[](TrainingPlan& plan) {
+                 plan.table.warnings.clear();
+                 plan.table.validation_rows = {};
+               },
+               [](SourcePlan& plan) {
+                 plan.runtime.clear();
+                 plan.precedent.positive_class.clear();  // The first submission may have set it.
+               },
+               [](PredictionPlan& plan) {
+                 plan.batch_rows = 0;
+                 plan.model.model.clear();
+                 plan.model.version = 0;
+               }},
+      specification.plan);
   if (RoundsPlan* const plan = specification.rounds(); plan != nullptr && !plan->keep_best) {
     plan->validate_every = 1;
   }

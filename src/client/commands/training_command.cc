@@ -107,6 +107,7 @@ class TrainCommand {
       options.slots = request_.is_local ? static_cast<std::uint64_t>(threads())
                                         : wire::usable_slots(find_nodes(link_), request_.nodes);
     }
+    options.precedent.positive_class = replaced_positive_class();
     if (options.trains_image_network()) {
       check_network_format(InputKind::kImage);
     }
@@ -118,6 +119,24 @@ class TrainCommand {
  private:
   [[nodiscard]] int threads() const {
     return request_.threads > 0 ? request_.threads : usable_processors();
+  }
+
+  /// Returns the positive class of the registered model or the file that the result will replace.
+  [[nodiscard]] std::string replaced_positive_class() const try {
+    if (!request_.is_local && !request_.is_positional) {
+      if (const std::optional<ServedModel> registered =
+              find_registered(link_, model_of(request_))) {
+        return registered->positive_label();
+      }
+    }
+    return exchange::is_gradmill_model(request_.output)
+               ? pipeline::positive_label(exchange::read_model_file(request_.output))
+               : "";
+  } catch (const Error& error) {
+    if (error.code() != ErrorCode::kInvalidInput) {
+      throw;
+    }
+    return "";  // A damaged model may be replaced, and a bad name is reported later.
   }
 
   /// Called again after training, because a file may have appeared since.

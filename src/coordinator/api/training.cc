@@ -23,6 +23,16 @@ std::optional<wire::TableSchema> stored_schema(Coordinator& coordinator, const s
   return wire::to_wire(table::decode_schema(*coordinator.blobs().get(*schema).bytes));
 }
 
+/// Returns the positive class of the version that `model` refers to, or "" if there is none.
+std::string registered_positive_class(Backend& backend, const std::string& model) try {
+  return backend.predictor.served(model)->positive_label();
+} catch (const Error& error) {
+  if (error.code() != ErrorCode::kNotFound) {
+    throw;
+  }
+  return "";
+}
+
 }  // namespace
 
 std::string stored_path(const std::string& name) {
@@ -82,11 +92,13 @@ wire::JobAccepted submit_training(Call& call, const wire::TrainDataRequest& requ
   const pipeline::DataPaths paths = {
       {stored_path(request.data_id)},
       request.validation_id.empty() ? "" : stored_path(request.validation_id)};
-  pipeline::TrainingJob job = pipeline::create_training_job(
-      paths, options, coordinator_resolvers(call, submission.options.nodes));
   submission.options.model =
       request.model.empty() ? pipeline::default_model_name(paths.training.front()) : request.model;
   check_model_name(submission.options.model);
+  options.precedent.positive_class =
+      registered_positive_class(call.backend, submission.options.model);
+  pipeline::TrainingJob job = pipeline::create_training_job(
+      paths, options, coordinator_resolvers(call, submission.options.nodes));
   submission.options.record_inputs(job.inputs, job.blobs);
   submit_job(
       call.backend.coordinator, submission, job.specification, job.blobs, job.deferred_blobs);

@@ -253,8 +253,8 @@ std::vector<Option> recipe_rows() {
        .store = [](Target to, Value value) { to.metric = kMetricChoices.at(value.choice()); }},
       {.name = "positive_class",
        .placeholder = "LABEL",
-       .help = "the class that f1, average_precision and thresholds refer to (default: the rarer "
-               "of two)",
+       .help = "the class that f1, average_precision and thresholds refer to (default: 1, true or "
+               "yes; otherwise that of the replaced model, or the rarer of two)",
        .is_for_cnns = true,
        .scopes = {&scope::kSingleLabel, &scope::kClassification},
        .store = [](Target to, Value value) { to.positive_class = value.text(); }},

@@ -1,22 +1,41 @@
 #include "pipeline/plan/metric_choice.h"
 
+#include <array>
+
 #include <fmt/core.h>
 
 #include "base/error.h"
 #include "base/formats/text.h"
 #include "ml/metrics/metric.h"
+#include "model/label_index.h"
 #include "model/signature.h"
+#include "table/cell_text.h"
 
 namespace gradmill::pipeline {
 namespace {
 
-/// Returns the index of the class `named`, or else of the rarer class. A tie selects the second.
-std::uint32_t positive_class_index(const table::Schema& schema,
-                                   const std::vector<std::string>& labels,
-                                   const std::string& named) {
-  if (!named.empty()) {
-    return static_cast<std::uint32_t>(model::find_class_index(labels, named, "positive_class"));
+/// Returns the index of 1, true or yes, if the other of two labels is its opposite.
+std::optional<std::uint32_t> affirmative_class(const std::vector<std::string>& labels) {
+  constexpr auto kPairs =
+      std::to_array<std::array<std::string_view, 2>>({{"false", "true"},
+                                                      {"no", "yes"},
+                                                      {"n", "y"},
+                                                      {"f", "t"},
+                                                      {"-1", "true"},
+                                                      {"negative", "positive"}});
+  for (const auto& [no, yes] : kPairs) {
+    for (const std::uint32_t index : {0U, 1U}) {
+      if (table::folded_spelling(labels[index]) == yes &&
+          table::folded_spelling(labels[1 - index]) == no) {
+        return index;
+      }
+    }
   }
+  return std::nullopt;
+}
+
+/// A tie selects the second class.
+std::uint32_t rarer_class(const table::Schema& schema, const std::vector<std::string>& labels) {
   const auto rows = [&](const std::string& label) {
     const auto found = std::ranges::find(schema.classes, label, &table::ValueFrequency::value);
     return found == schema.classes.end() ? 0 : found->rows;
@@ -88,7 +107,22 @@ std::uint32_t choose_positive_class(const std::vector<std::string>& labels,
     }
     return 1;
   }
-  const std::uint32_t positive = positive_class_index(schema, labels, options.positive_class);
+  const std::string& earlier = options.precedent.positive_class;
+  const std::optional<std::size_t> before =
+      earlier.empty() ? std::nullopt : model::LabelIndex(labels).find(earlier);
+  const auto positive = static_cast<std::uint32_t>(
+      options.positive_class.empty()
+          ? affirmative_class(labels).value_or(before.value_or(rarer_class(schema, labels)))
+          : model::find_class_index(labels, options.positive_class, "positive_class"));
+  if (options.positive_class.empty() && before && *before != positive) {
+    schema.warnings.push_back(
+        {.code = "positive_class_changed",
+         .message = fmt::format(
+             "the positive class changes from {} to {}, and with it the meaning of a threshold",
+             formats::in_quotes(earlier),
+             formats::in_quotes(labels[positive])),
+         .remedy = {"positive_class", earlier, "use {} to keep it"}});
+  }
   schema.notes.push_back(
       {.code = "positive_class",
        .message = "the positive class is " + formats::in_quotes(labels[positive])});

@@ -14,9 +14,9 @@ namespace gradmill::pipeline {
 [[nodiscard]] std::optional<ml::OutputTransform> output_for_metric(const DataShape& data,
                                                                    const std::string& metric);
 
-/// Returns the index of the positive class among two `labels`, and adds a note about it to
-/// `schema`. Returns 1 for other tasks. Throws Error(kInvalidInput) if the user names an impossible
-/// class.
+/// Returns the index of the positive class among two `labels`: the user's, the affirmative one,
+/// that of the precedent, or else the rarer one. Adds a note about it to `schema`. Returns 1 for
+/// other tasks. Throws Error(kInvalidInput) if the user names an impossible class.
 [[nodiscard]] std::uint32_t choose_positive_class(const std::vector<std::string>& labels,
                                                   const TrainingOptions& options,
                                                   table::Schema& schema);
