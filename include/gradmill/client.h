@@ -145,9 +145,10 @@ class Client {
   /// Uploads a model and returns NAME@VERSION. An identical model keeps its existing version.
   [[nodiscard]] std::string register_model(const std::string& name, const Model& trained) const;
   /// Points an alias at a version, and returns the PromotionResult of thrift/web.thrift. Unless
-  /// `force` is set, throws Error(kInvalidInput) if the version leaks its target or is worse than
-  /// the alias's current version on the same rows. `validation` is a labelled table or image
-  /// folder, "store:NAME" or "store:PREFIX/"; without it, the scores from training are compared.
+  /// `force` is set, throws Error(kInvalidInput) if the version is no better than a constant, or
+  /// worse than the alias's current version on the same rows. `validation` is a labelled table or
+  /// image folder, "store:NAME" or "store:PREFIX/"; without it, the scores from training are
+  /// compared.
   [[nodiscard]] std::string promote_model(const std::string& reference,
                                           const std::string& alias = "champion",
                                           const std::string& validation = "",

@@ -83,7 +83,8 @@ class AutoClassifier(ClassifierMixin, AutoEstimator):
         "balanced_accuracy" also tune the decision of `predict`, but not the probabilities.
         For regression, "mae", "rmsle" and "mape" also choose the loss.
     positive_class : label, default=None
-        The class that "f1", "average_precision" and thresholds refer to; by default, the rarer.
+        The class that "f1", "average_precision" and thresholds refer to. By default, it is 1, True
+        or "yes", and for other labels the rarer class.
     random_state : int, RandomState or None, default=1
         The seed. The default is that of `gradmill train`; None draws a seed for each fit.
     n_jobs : int, default=None
@@ -114,6 +115,8 @@ class AutoClassifier(ClassifierMixin, AutoEstimator):
         The warnings about the training data, which are saved with the model.
     parameters_sha256_ : str
         The SHA-256 of the weights.
+    feature_importances_ : ndarray of shape (n_features_in_,)
+        The permutation importance of each column, scaled to a sum of 1.
     n_features_in_ : int
         The number of columns of the training data.
     feature_names_in_ : ndarray of shape (n_features_in_,)
@@ -223,6 +226,8 @@ class AutoRegressor(MultiOutputMixin, RegressorMixin, AutoEstimator):
         The warnings about the training data, which are saved with the model.
     parameters_sha256_ : str
         The SHA-256 of the weights.
+    feature_importances_ : ndarray of shape (n_features_in_,)
+        The permutation importance of each column, scaled to a sum of 1.
     n_features_in_ : int
         The number of columns of the training data.
     feature_names_in_ : ndarray of shape (n_features_in_,)

@@ -144,8 +144,8 @@ class Client(BaseClient):
     ) -> Record:
         """Point an alias at a model version, and return the `move`, `notes` and `warnings`.
 
-        Unless forced, raises ValueError if the version leaks its target, or is worse than the
-        alias's current version on the same rows. Warns if their scores are not comparable.
+        Unless forced, raises ValueError if the version is no better than a constant, or is worse
+        than the alias's current version on the same rows. Warns if their scores are not comparable.
         `validation` is a labelled table, a tuple `(X, y)`, or the path of a table or image folder,
         also as "store:NAME" or "store:PREFIX/". Without it, the scores from training are compared.
         """

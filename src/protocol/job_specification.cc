@@ -60,7 +60,12 @@ std::string metric_name(const JobSpecification& specification) {
     return "";
   }
   const std::string& chosen = specification.training().metric;
-  return chosen.empty() ? std::string(metric_by_name("", specification.objective()).name) : chosen;
+  const EnsemblePlan* const ensemble = specification.ensemble();
+  if (chosen.empty() && ensemble != nullptr && ensemble->portfolio.folds() > 1 &&
+      ml::has_classes(specification.objective())) {
+    return "log_loss";
+  }
+  return std::string(metric_by_name(chosen, specification.objective()).name);
 }
 
 ml::HyperparameterValues hyperparameters(const JobSpecification& specification,
@@ -72,7 +77,8 @@ ml::HyperparameterValues hyperparameters(const JobSpecification& specification,
       return !std::ranges::contains(own, entry);
     });
   }
-  if (const std::string& metric = specification.training().metric; !metric.empty()) {
+  if (const std::string metric = metric_name(specification);
+      metric != metric_by_name("", specification.objective()).name) {
     all.emplace_back("metric", metric);
   }
   if (specification.training().has_sample_weights) {

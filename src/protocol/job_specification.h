@@ -71,7 +71,7 @@ struct TrainingPlan {
   std::vector<BlobRef> validation{};  ///< Shards. If empty, an ensemble is cross-validated.
   /// Replaces the seeded initialisation. In an ensemble, only fine-tuning takes them.
   std::optional<BlobRef> initial_weights{};
-  std::string metric{};  ///< For model selection (ml/metrics/metric.h); by default the error.
+  std::string metric{};  ///< The user's choice, or empty; see metric_name().
   TableOrigin table{};
   /// Whether the rows have sample weights, which the reported metrics then use.
   bool has_sample_weights = false;
@@ -161,8 +161,9 @@ struct JobSpecification {
   [[nodiscard]] std::vector<BlobRef> stored_blobs() const;
 };
 
-/// Returns the name of a training job's metric, which by default is its validation error. Returns
-/// an empty string for other jobs.
+/// Returns the name of the metric by which a training job selects, is shown and is promoted. By
+/// default, that is the log loss for an ensemble of classifiers, and otherwise the validation
+/// error. Returns an empty string for other jobs.
 [[nodiscard]] std::string metric_name(const JobSpecification& specification);
 
 /// Returns the name and value of each hyperparameter that has an effect on a training job. Of

@@ -12,6 +12,16 @@
 
 namespace gradmill {
 
+/// The code of the quality warning about a model that is no better than a constant prediction.
+inline constexpr const char* kPoorModelCode = "poor_model";
+/// The code of the quality warning about a suspected leak, which alone blocks no promotion.
+inline constexpr const char* kSuspectedLeakCode = "unreliable_score";
+
+/// Returns whether the first version of a model becomes its champion with this quality warning.
+[[nodiscard]] inline bool allows_automatic_promotion(const Diagnostic& warning) {
+  return warning.message.empty() || warning.code == kSuspectedLeakCode;
+}
+
 /// What a comparison needs to know about a registered version.
 struct VersionSummary {
   std::string model;

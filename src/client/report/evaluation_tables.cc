@@ -228,6 +228,9 @@ void write_evaluation(std::ostream& to, const Evaluated& report, const std::stri
   if (const Evaluated& positive = report.at("positive_class"); !positive.is_null()) {
     to << "; the positive class is " << quoted_value(positive.get<std::string>(), 40);
   }
+  if (const std::string column = report.value("resampled_by", ""); !column.empty()) {
+    to << "; the intervals resample whole groups of " << quoted_value(column, 40);
+  }
   to << '\n';
   for (std::size_t index = 0; index < report.at("models").size(); ++index) {
     write_evaluated_model(to, report, index);

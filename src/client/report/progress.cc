@@ -95,6 +95,9 @@ const wire::FitStatus* current_fit(const wire::JobStatus& status) {
 
 /// Formats the `metric` of an epoch or a validated round as ", auc 0.9500", or returns "".
 std::string score_suffix(const auto& step, const std::string& metric) {
+  if (!step.__isset.score && metric == "log_loss") {  // By default, learning curves have the error.
+    return score_suffix(step, "error");
+  }
   if (!step.__isset.score && metric != "error" && metric != "rmse") {
     return "";
   }

@@ -7,6 +7,7 @@
 #include "client/report/formatting.h"
 #include "client/report/metric_output.h"
 #include "protocol/model_name.h"
+#include "protocol/promotion.h"
 #include "wire/diagnostic_convert.h"
 
 namespace gradmill::client {
@@ -120,11 +121,16 @@ void write_advice(const FollowedJob& job, const Console& console) {
                        " about the data above");
   }
   if (status.__isset.quality_warning) {
-    console.print_line(
-        "warning: ",
-        wire::from_wire(status.quality_warning).text(),
-        status.registered.empty() ? "" : " (not promoted to champion automatically)");
-    return;  // The warning says what to do next.
+    const Diagnostic warning = wire::from_wire(status.quality_warning);
+    const bool is_blocking = !allows_automatic_promotion(warning);
+    console.print_line("warning: ",
+                       warning.text(),
+                       is_blocking && !status.registered.empty()
+                           ? " (not promoted to champion automatically)"
+                           : "");
+    if (is_blocking) {
+      return;  // The warning says what to do next.
+    }
   }
   const std::string name = status.registered.substr(0, status.registered.rfind('@'));
   const std::string& model = status.registered.empty() ? job.output : status.registered;

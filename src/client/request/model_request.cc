@@ -120,15 +120,16 @@ std::optional<Request> parse_promote(const Words& words) {
   CommandLine line(program_name() + " model promote",
                    "Make a version the champion, or point another alias at it.");
   line.epilogue(
-      "A promotion is refused only if the version leaks its target, or is worse than the current\n"
-      "version on the same rows. If the scores are not comparable, it succeeds with a warning.\n");
+      "A promotion is refused only if the version is no better than a constant prediction, or is\n"
+      "worse than the current version on the same rows. If the scores are not comparable, or a\n"
+      "column seems to leak the label, it succeeds with a warning.\n");
   line.positional(kModel, "version to promote: NAME@VERSION or NAME@ALIAS")
       .option("--validation",
               "DATA",
               "",
               "labelled table or image folder, local or store:NAME, to compare both versions on "
               "(default: compare the scores from training)")
-      .flag("--force", "promote the version even if it is worse or leaks its target");
+      .flag("--force", "promote the version even if the checks refuse it");
   add_alias_option(line);
   const auto arguments = parse_common(line, words, request);
   if (!arguments) {

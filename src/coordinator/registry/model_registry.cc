@@ -8,6 +8,7 @@
 
 #include "base/error.h"
 #include "protocol/model_name.h"
+#include "protocol/promotion.h"
 
 namespace gradmill::coordinator {
 namespace {
@@ -140,7 +141,8 @@ std::optional<AliasMove> ModelRegistry::add(ModelVersion& version) {
   Model& model = edit(version.model);
   version.version = ++model.last;
   put(model, version);
-  if (model.aliases.contains(std::string(kChampion)) || !version.lineage.warning.empty()) {
+  if (model.aliases.contains(std::string(kChampion)) ||
+      !allows_automatic_promotion(decode_diagnostic(version.lineage.warning))) {
     return std::nullopt;
   }
   AliasMove move{

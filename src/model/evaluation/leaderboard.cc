@@ -105,9 +105,8 @@ Leaderboard make_leaderboard(const JobSpecification& specification,
                              const Measurement& measured,
                              const Metrics& metrics) {
   const ml::Objective objective = specification.objective();
-  const std::string& chosen = specification.training().metric;
-  const Metric& metric =
-      metric_by_name(chosen.empty() && ml::has_classes(objective) ? "accuracy" : chosen, objective);
+  const std::string chosen = metric_name(specification);
+  const Metric& metric = metric_by_name(chosen == "error" ? "accuracy" : chosen, objective);
   Leaderboard board = {std::string(metric.name),
                        validation_method(specification),
                        value_of(metric, metrics),

@@ -222,7 +222,7 @@ ValidationResult validation_result(const JobSpecification& specification,
                                    const Metrics& metrics,
                                    double seconds,
                                    std::uint64_t rows_left_out) {
-  const Metric& metric = metric_by_name(specification.training().metric, specification.objective());
+  const Metric& metric = metric_by_name(metric_name(specification), specification.objective());
   const std::optional<double> value = value_of(metric, metrics);
   return {.error = value_of(metric_by_name("", specification.objective()), metrics)
                        .value_or(std::numeric_limits<double>::quiet_NaN()),

@@ -15,6 +15,7 @@
 #include "model/evaluation/difficulty.h"
 #include "model/evaluation/prediction_intervals.h"
 #include "protocol/model_metadata.h"
+#include "protocol/promotion.h"
 
 namespace gradmill::evaluation {
 namespace {
@@ -29,8 +30,8 @@ std::string encoded_warning(const char* code,
 
 std::string unreliable_score_warning() {
   return encoded_warning(
-      "unreliable_score",
-      "the score is not reliable, because a feature seems to leak the label",
+      kSuspectedLeakCode,
+      "the score is not reliable if a feature leaks the label",
       {.option = "ignore", .advice = "use {} if that column is unknown at prediction time"});
 }
 
@@ -152,7 +153,8 @@ bool beats_every_constant(const Metric& metric, const ml::Scores& scores) {
   return loss(nullptr) < best - out_of_fold_margin(metric, best, examples.size());
 }
 
-std::string poor_model_warning(const std::string& message,
+std::string poor_model_warning(const char* code,
+                               const std::string& message,
                                const JobSpecification& specification,
                                double baseline_error) {
   constexpr double kRare = 0.2;
@@ -160,17 +162,17 @@ std::string poor_model_warning(const std::string& message,
   if (rounds != nullptr && rounds->rule.optimizer == ml::Optimizer::kGd &&
       rounds->rule.min_loss_change > 0) {
     return encoded_warning(
-        "poor_model",
+        code,
         message,
         {"min_loss_change", "0", "try more rounds, or {} so that tasks do not stop early"});
   }
   if (rounds != nullptr) {
-    return encoded_warning("poor_model", message + "; try the default hyperparameters");
+    return encoded_warning(code, message + "; try the default hyperparameters");
   }
   if (specification.ensemble()->portfolio.is_temporal &&
       specification.training().validation.empty()) {
     return encoded_warning(
-        "poor_model",
+        code,
         message +
             "; either the features are unrelated to the label, or the relation changed in the "
             "latest rows, which the saved model has also been trained on");
@@ -179,8 +181,8 @@ std::string poor_model_warning(const std::string& message,
       ml::has_classes(specification.objective()) && baseline_error < kRare;
   return has_rare_classes && specification.training().metric.empty()
              ? encoded_warning(
-                   "poor_model", message, {"class_weight", "balanced", "for rare classes try {}"})
-             : encoded_warning("poor_model",
+                   code, message, {"class_weight", "balanced", "for rare classes try {}"})
+             : encoded_warning(code,
                                message + "; check that the features are related to the label");
 }
 
@@ -434,13 +436,13 @@ std::string quality_warning(const JobSpecification& specification,
                                   chance_margin(error, baseline_error, scores.rows())) {
     return unstable_training_warning(errors.back(), *best, rounds->takes_best_round());
   }
-  const Metric& asked = metric_by_name(plan.metric, specification.objective());
+  const Metric& asked = metric_by_name(metric_name(specification), specification.objective());
   if (!has_classes && !value_of(asked, baseline) && beats_every_constant(asked, scores)) {
     return "";
   }
   if (!has_classes && value_of(error, metrics) > 10 * baseline_error) {
     return encoded_warning(
-        "poor_model",
+        kPoorModelCode,
         "the model is far worse than always guessing the " + baseline_name(problem),
         {.option = "learning_rate",
          .advice =
@@ -461,6 +463,7 @@ std::string quality_warning(const JobSpecification& specification,
     return "";
   }
   return poor_model_warning(
+      seems_better ? "uncertain_model" : kPoorModelCode,
       std::string(seems_better ? "with so few rows, the model may be" : "the model is") +
           " no better than always guessing the " + baseline_name(problem) + ": " +
           std::string(metric.name) + ' ' + rounded_text(reached) + " versus " +

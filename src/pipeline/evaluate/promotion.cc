@@ -83,7 +83,7 @@ struct VersionComparison {
   };
 
   [[nodiscard]] std::string run() const {
-    if (incumbent.suspects_leak) {
+    if (incumbent.suspects_leak && !candidate.suspects_leak) {
       return incumbent.reference() + " has a suspected target leak";
     }
     const bool has_same_rows =
@@ -235,8 +235,9 @@ void apply_promotion_rule(const PromotionSource& source,
   if (candidate.version == incumbent.version) {
     return;
   }
-  if (candidate.suspects_leak) {
-    throw promotion_refused(result.reference + " has a suspected target leak");
+  if (candidate.quality_warning.code == kPoorModelCode) {
+    const std::string& message = candidate.quality_warning.message;
+    throw promotion_refused(result.reference + ": " + message.substr(0, message.find(';')));
   }
   if (incumbent.version == 0) {
     return;

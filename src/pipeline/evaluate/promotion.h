@@ -44,9 +44,10 @@ struct Promotion {
   Diagnostics warnings{};            ///< Includes "not_comparable" if they could not be.
 };
 
-/// Throws Error(kInvalidInput) with the code "promotion_refused" if the candidate leaks its target,
-/// or is worse by its own metric than the alias's incumbent on the same rows. Also throws if the
-/// candidate cannot be evaluated on the validation data, and the errors of `source`.
+/// Throws Error(kInvalidInput) with the code "promotion_refused" if the candidate is no better than
+/// a constant prediction, or is worse by its own metric than the alias's incumbent on the same
+/// rows. Also throws if the candidate cannot be evaluated on the validation data, and the errors of
+/// `source`.
 [[nodiscard]] Promotion check_promotion(const PromotionSource& source,
                                         const PromotionOptions& options);
 

@@ -140,10 +140,13 @@ void choose_metric(JobSpecification& job,
   const Metric& metric = metric_by_name(
       is_named || options.class_weights.empty() ? options.metric : "balanced_accuracy", objective);
   TrainingPlan& plan = job.training();
-  plan.metric = metric.name == metric_by_name("", objective).name ? "" : metric.name;
+  if (metric.name != metric_by_name("", objective).name ||
+      (is_named && job.ensemble() != nullptr)) {
+    plan.metric = metric.name;
+  }
   plan.tunes_decision = is_named && metric.tunes_decision;
   if (EnsemblePlan* const ensemble = job.ensemble()) {
-    ensemble->portfolio.goal = {options.metric, plan.positive_class, targets.spans_magnitudes};
+    ensemble->portfolio.goal = {plan.metric, plan.positive_class, targets.spans_magnitudes};
   }
   if (targets.spans_magnitudes) {
     schema.notes.push_back(wide_range_note(targets));

@@ -7,7 +7,7 @@ import { uploadImagesToPredict } from "../api/image_sets";
 import { ErrorMessage, FileButton, FilesButton, Warning } from "./basics";
 
 export const PROMOTION_RULE =
-  "A promotion is refused only if the version leaks its target or is worse on the same rows.";
+  "A promotion is refused only if the version is no better than a constant or is worse on the same rows.";
 
 type Result = Pick<Api["PromotionResult"], "move"> & Partial<Api["PromotionResult"]>;
 
