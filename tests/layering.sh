@@ -53,11 +53,11 @@ declare -A allowed=(
   [model/exchange]="model/formats ml/* table/*"
   [model/explanation]="model model/formats ml/*"
   [model/formats]="base/formats ml/* protocol"
-  [model/monitoring]="model base/formats protocol table/*"
+  [model/monitoring]="model model/formats base/formats ml/numerics protocol table/*"
   [model/pretrained]="model model/formats ml/* protocol worker"
 
   [job]="job/ensemble job/prediction job/rounds job/workflow ml/* model model/evaluation model/explanation model/formats
-         model/pretrained protocol"
+         model/monitoring model/pretrained protocol"
   [job/ensemble]="job job/rounds ml/ensemble ml/rounds model/evaluation model/formats protocol"
   [job/prediction]="job model/formats protocol"
   [job/rounds]="job ml/* protocol"
@@ -74,17 +74,18 @@ declare -A allowed=(
   [pipeline/options]="base/formats ml/* model/formats protocol table/*"
   [pipeline/plan]="pipeline/options pipeline/profile pipeline/read base/formats ml/* model model/formats
                    model/monitoring protocol table/*"
-  [pipeline/predict]="pipeline/read base/formats job model model/evaluation model/formats protocol table/*"
+  [pipeline/predict]="pipeline/read base/formats job model model/evaluation model/formats model/monitoring protocol
+                      table/*"
   [pipeline/profile]="pipeline/split base/formats ml/numerics model model/formats table/*"
   [pipeline/read]="pipeline/options base/formats model protocol table/*"
   [pipeline/split]="pipeline/read base/formats job/* ml/threads model protocol table/*"
   [pipeline/vision]="pipeline/embed pipeline/encode pipeline/options pipeline/plan pipeline/read pipeline/split
                      base/formats ml/learners/cnn model/formats model/pretrained protocol"
   [pipeline/workflow]="ml/crosses pipeline pipeline/encode pipeline/evaluate pipeline/predict pipeline/split job/prediction
-                       protocol table/*"
+                       model/monitoring protocol table/*"
 
   [api]="api/local base/formats gradmill ml/* model model/evaluation model/exchange model/explanation model/formats
-         model/pretrained pipeline/* protocol table/*"
+         model/monitoring model/pretrained pipeline/* protocol table/*"
   [api/local]="blob job ml/threads model model/evaluation model/pretrained pipeline/* protocol table/*"
   [serving/model_server]="serving/rest serving/rest/inference model model/exchange model/formats model/monitoring
                           net/http net/rpc protocol wire"
@@ -129,8 +130,8 @@ declare -A allowed=(
   [client/api]="client/adapter client/files client/link client/login api gradmill pipeline/* protocol table/read wire"
   [client/commands]="client/adapter client/files client/link client/login client/report client/request api/local
                      base/formats base/program blob ml/* model model/evaluation model/exchange model/explanation
-                     model/formats model/pretrained net/http net/pki net/rpc pipeline/* protocol serving/model_server
-                     serving/rest table/* wire"
+                     model/formats model/monitoring model/pretrained net/http net/pki net/rpc pipeline/* protocol
+                     serving/model_server serving/rest table/* wire"
   [client/delay_load]=""
   [client/files]="client/link api/local blob model/exchange model/formats pipeline/* protocol table/* wire"
   [client/link]="model model/monitoring net/rpc pipeline/evaluate protocol wire"

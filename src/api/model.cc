@@ -18,6 +18,8 @@
 #include "model/exchange/model_format.h"
 #include "model/explanation/importance.h"
 #include "model/explanation/shapley.h"
+#include "model/monitoring/drift.h"
+#include "model/monitoring/input_counts.h"
 #include "model/pretrained/runtime.h"
 #include "pipeline/embed/backbone_source.h"
 #include "pipeline/evaluate/evaluation.h"
@@ -283,6 +285,10 @@ PredictionResult pipeline::predict_table(const model::Model& loaded,
       predict_range(loaded, input, 0, input.rows(), {thread_count(options), options.stop});
   PredictionResult result = to_prediction_result(predictions.view(loaded.layout()), input.details);
   result.warnings.insert(result.warnings.begin(), input.warnings.begin(), input.warnings.end());
+  const model::TrainingProfile& training = loaded.signature().training;
+  InputCounts::Column predicted{};
+  model::count_predictions(training.prediction, predictions.view(loaded.layout()), predicted);
+  model::add_prediction_drift_warning(training, predicted, "", result.warnings);
   return result;
 }
 

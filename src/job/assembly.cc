@@ -11,6 +11,7 @@
 #include "model/evaluation/trained_model.h"
 #include "model/explanation/importance.h"
 #include "model/formats/shard_blob.h"
+#include "model/monitoring/training_profile.h"
 
 namespace gradmill::job {
 namespace {
@@ -129,6 +130,23 @@ void store_importance(formats::ModelFile& file,
   }
 }
 
+/// Stores the distribution of the held-out predictions, with which later ones are compared.
+void store_prediction_profile(formats::ModelFile& file, const ml::Scores::Confusions& confusions) {
+  if (ml::has_classes(file.problem.objective)) {
+    std::vector<std::uint64_t> predicted(file.problem.outputs);
+    for (const auto& [cell, rows] : confusions) {
+      if (cell.second < predicted.size()) {
+        predicted[cell.second] += rows;
+      }
+    }
+    file.metadata[model::kPredictionProfileKey] = model::class_profile_text(predicted);
+  } else if (const evaluation::Plots plots = evaluation::stored_plots(file);
+             !plots.prediction_counts.empty()) {
+    file.metadata[model::kPredictionProfileKey] =
+        model::value_profile_text(plots.prediction_edges, plots.prediction_counts);
+  }
+}
+
 /// Completes the encoded `scores`. The times differ between runs, so the file does not get them.
 void add_leaderboard(AssembledModel& model,
                      std::string_view scores,
@@ -212,6 +230,7 @@ AssembledModel assemble_model(const TrainingOutputs& outputs,
   evaluation::add_crosses(specification, load, file);
   file.metadata["parameters_sha256"] = formats::parameters_digest(file).hex();
   file.metadata[evaluation::kPlotsKey] = evaluated.plots;
+  store_prediction_profile(file, evaluated.confusions);
   store_importance(file, specification, trained, load, stop);
   AssembledModel model = {
       std::move(file), outcome.metrics, std::move(evaluated.confusions), evaluated.quality_warning};

@@ -1,6 +1,6 @@
 gradmill_sources(gradmill_model_rows
-  SOURCES bad_rows.cc drift.cc ensemble_model.cc scoring.cc tabular_model.cc formats/shard_blob.cc
-          monitoring/input_counts.cc monitoring/input_monitor.cc)
+  SOURCES bad_rows.cc ensemble_model.cc input_warnings.cc scoring.cc tabular_model.cc formats/shard_blob.cc
+          monitoring/drift.cc monitoring/input_counts.cc monitoring/input_monitor.cc)
 gradmill_sources(gradmill_model_files
   SOURCES model.cc signature.cc text_rows.cc explanation/importance.cc
           explanation/row_mixer.cc explanation/shapley.cc formats/backbone_file.cc formats/item_shard.cc

@@ -14,8 +14,9 @@
 #include "base/error.h"
 #include "base/formats/text.h"
 #include "model/bad_rows.h"
-#include "model/drift.h"
+#include "model/input_warnings.h"
 #include "model/label_index.h"
+#include "model/monitoring/drift.h"
 #include "table/cell_text.h"
 #include "table/encode/input_cells.h"
 #include "table/profile/column_typing.h"
@@ -204,14 +205,13 @@ Signature Signature::of(const formats::ModelFile& model, const std::string& name
   signature.labels = formats::labels_of(model);
   signature.decision = formats::decision_of(model);
   const std::size_t targets = std::max(1U, model.problem.target_count());
-  const std::string profile = model.metadata_value("training_profile");
   std::size_t embedded = 0;
   if (model.backbone) {
     signature.backbone = model.backbone->info;
     signature.text_columns = model.backbone->text_columns;
     if (signature.text_columns.empty()) {
       signature.encoder = table::Encoder::plain(0, targets);  // An item has no feature columns.
-      signature.training = TrainingProfile::from_text(profile, signature);
+      signature.training = TrainingProfile::of(model, signature);
       return signature;
     }
     embedded = signature.text_columns.size() * signature.backbone->embedding;
@@ -223,7 +223,7 @@ Signature Signature::of(const formats::ModelFile& model, const std::string& name
       signature.encoder.header().targets.size() != targets) {
     throw invalid_input("its encoder does not match its tensor shapes");
   }
-  signature.training = TrainingProfile::from_text(profile, signature);
+  signature.training = TrainingProfile::of(model, signature);
   return signature;
 } catch (const Error& error) {
   throw formats::not_a_model(name, error);
@@ -264,12 +264,12 @@ Diagnostics Signature::prepare_table(table::Table& table,
     if (warning) {
       warnings.push_back(*warning);
     }
-    const auto drift =
-        warnings.size() < kDriftWarningsMax
-            ? column_drift_warning(*column->second, known, encoder.header(), misplaced)
-            : std::nullopt;
-    if (drift && !(warning && drift->code == "unseen_values")) {  // Invalid values are now missing.
-      warnings.push_back(*drift);
+    const auto further = warnings.size() < kInputWarningsMax
+                             ? column_warning(*column->second, known, encoder.header(), misplaced)
+                             : std::nullopt;
+    if (further &&
+        !(warning && further->code == "unseen_values")) {  // Invalid values are now missing.
+      warnings.push_back(*further);
     }
   }
   // Encode everything once so that invalid cells fail before anything is sent or printed. The loop

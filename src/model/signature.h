@@ -66,8 +66,8 @@ struct Signature {
 
   /// Validates `table` as model input and renames its columns to the names used in training.
   ///
-  /// Occasional invalid numbers become missing values. Warnings about these, and about data unlike
-  /// the training data, are returned. `name` identifies the table in messages.
+  /// Occasional invalid numbers become missing values. Warnings about these, and about other values
+  /// that the model cannot use, are returned. `name` identifies the table in messages.
   ///
   /// If `incomplete` is not null, rows may have values that can be neither used nor imputed. Such
   /// rows get placeholders, and are listed in `table.bad_rows` and in `incomplete`. The caller must
@@ -76,9 +76,9 @@ struct Signature {
                             const std::string& name,
                             Rows* incomplete = nullptr) const;
 
-  /// Returns the warnings of prepare_table() about data unlike the training data, for rows that are
-  /// not in a table. `skipped` lists the rows with placeholders, in ascending order.
-  [[nodiscard]] Diagnostics drift_warnings(const table::CellRows& rows,
+  /// Returns the warnings of prepare_table() and those about drift, for rows that are not in a
+  /// table. `skipped` lists the rows with placeholders, in ascending order.
+  [[nodiscard]] Diagnostics input_warnings(const table::CellRows& rows,
                                            std::span<const std::uint32_t> skipped) const;
 
   /// Throws Error(kInvalidInput) if `rows` encoded rows would occupy more than `bytes_max` bytes.

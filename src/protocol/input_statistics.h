@@ -14,18 +14,17 @@ namespace gradmill {
 /// A model's further columns are not monitored, and its further classes count as one.
 inline constexpr std::size_t kMonitoredMax = 1024;
 
-/// How many values of each kind some rows have in each monitored column.
+/// A histogram of the values of some rows in each monitored column.
 struct InputCounts {
-  /// The order is part of the model file and of the protocol.
+  static constexpr std::size_t kBins = 10;
+  /// Each value is of one kind. The order is part of the model file and of the protocol.
   enum Kind : std::uint8_t {
     kMissing,
     kUnknown,  ///< A category that the encoder lacks.
     kBelow,    ///< A number outside ColumnProfile::minimum and maximum.
     kAbove,
-    kNonZero,
-    kSmall,  ///< A non-zero number whose magnitude is outside ColumnProfile::small and large.
-    kLarge,
-    kKinds,
+    kFirstBin,  ///< Any other value is in one of the bins of its ColumnProfile.
+    kKinds = kFirstBin + kBins,
   };
   using Column = std::array<std::uint64_t, kKinds>;
 

@@ -4,6 +4,7 @@
 #include <fmt/core.h>
 #include <gmock/gmock.h>
 
+#include "model/monitoring/drift.h"
 #include "pipeline/test_tables.h"
 
 namespace gradmill::pipeline {
@@ -101,21 +102,20 @@ TEST_F(InputMonitoring, WarnsOnlyWhileTheUnitIsWrong) {
     ASSERT_EQ(warnings_after(1), Strings()) << n;
   }
   for (const double factor : {1000.0, 0.001}) {
-    EXPECT_EQ(warnings_after(25, factor), Strings{"mass out_of_range"});
-    EXPECT_EQ(warnings_after(275), Strings());
+    EXPECT_EQ(warnings_after(40, factor), Strings{"mass out_of_range"});
+    EXPECT_EQ(warnings_after(500), Strings());
   }
 }
 
-TEST_F(InputMonitoring, WarnsOfSmallValuesInsideTheRange) {
-  EXPECT_EQ(warnings_after(20, 1, 0.001, 0.001),
-            (Strings{"gain unusual_scale", "offset unusual_scale"}));
+TEST_F(InputMonitoring, WarnsOfAShiftInsideTheRange) {
+  EXPECT_EQ(warnings_after(1000), Strings());
+  EXPECT_EQ(warnings_after(250, 1, 1, 0), Strings{"offset input_drift"});
 }
 
-TEST_F(InputMonitoring, WarnsOfRareValuesInASparseColumn) {
-  for (int n = 0; n < 600; ++n) {
-    send(row(n, 1, n % 75 == 0 ? 0.001 : 0));
-  }
-  EXPECT_EQ(warnings_after(0), Strings{"gain unusual_scale"});
+TEST(PopulationStabilityIndex, EqualsTheTextbookSum) {
+  EXPECT_NEAR(model::population_stability_index({50, 30, 20}, {10, 15, 25}),
+              0.3 * std::log(2.5) + 0.3 * std::log(2.5),
+              1e-12);
 }
 
 TEST_F(InputMonitoring, AcceptsARunOfTheLargestTrainingValue) {
@@ -126,19 +126,28 @@ TEST_F(InputMonitoring, AcceptsARunOfTheLargestTrainingValue) {
 }
 
 TEST_F(InputMonitoring, WarnsOfMissingAndUnknownValues) {
-  for (int n = 0; n < 5; ++n) {
+  for (int n = 0; n < 10; ++n) {
     send(",0,0.5,mauve,shop1,no\n");
   }
-  EXPECT_EQ(warnings_after(0), (Strings{"mass missing_values", "colour unseen_values"}));
+  EXPECT_THAT(warnings_after(0),
+              testing::UnorderedElementsAre("mass missing_values", "colour unseen_values"));
 }
 
-TEST_F(InputMonitoring, UsesTheEncoderIfTheProfileIsAbsentOrInvalid) {
-  for (const char* const profile : {"", "{", R"({"rows":5,"columns":[[]]})"}) {
+TEST_F(InputMonitoring, OnlyCountsIfTheProfileIsAbsentOrInvalid) {
+  for (const char* const profile :
+       {"", "{", R"({"rows":5,"columns":[[]]})", R"({"histograms":[[]]})"}) {
     load(profile);
-    EXPECT_EQ(warnings_after(50), Strings());
-    EXPECT_EQ(warnings_after(50, 0.001), Strings{"mass out_of_range"});
+    EXPECT_EQ(warnings_after(50, 0.001), Strings());
     EXPECT_EQ(monitor_->statistics().columns.at(0).missing.training_share, std::nullopt);
   }
+}
+
+TEST_F(InputMonitoring, ReadsTheProfileOfVersion03) {
+  load(fmt::format(
+      R"({{"rows":400,"classes":[320,80],"columns":[[3100,4900,1,2,0,0,0,0,0,400,0,0],{0},{0},{0},{0}]}})",
+      R"(["-inf","inf",0,"inf",0.25,8,0,0,0,0,0,0])"));
+  EXPECT_THAT(warnings_after(50, 0.001), testing::Contains("mass out_of_range"));
+  EXPECT_EQ(monitor_->statistics().columns.at(3).missing.training_share, 0.02);
 }
 
 TEST_F(InputMonitoring, ARequestIsWarnedOfOneMissingValueOrTenShiftedValues) {
@@ -150,7 +159,7 @@ TEST_F(InputMonitoring, ARequestIsWarnedOfOneMissingValueOrTenShiftedValues) {
       }
     }
     Strings found;
-    for (const Diagnostic& warning : signature_.drift_warnings(request, {})) {
+    for (const Diagnostic& warning : signature_.input_warnings(request, {})) {
       if (warning.column == "mass") {
         found.push_back(warning.code);
       }

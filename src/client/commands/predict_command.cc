@@ -29,6 +29,8 @@
 #include "client/report/output_file.h"
 #include "client/request/common_options.h"
 #include "model/exchange/model_format.h"
+#include "model/monitoring/drift.h"
+#include "model/monitoring/input_counts.h"
 #include "model/scoring.h"
 #include "pipeline/evaluate/evaluation.h"
 #include "pipeline/predict/bucket_output.h"
@@ -320,12 +322,15 @@ int predict_input(const PredictRequest& request,
        .is_for_terminal = console.is_out_terminal && request.output.empty()},
       prediction_sink(request.output, file, console));
   ml::Scores scores = model::make_scores(signature, truth.rows.size());
+  InputCounts::Column predicted{};
   for (std::size_t first = 0; first < input.rows(); first += runner.rows_per_chunk()) {
     if (console.interrupted) {
       return program::kDetached;
     }
     const std::size_t count = std::min(runner.rows_per_chunk(), input.rows() - first);
     Predictions predictions = runner.predict(input, first, count);
+    model::count_predictions(
+        signature.training.prediction, predictions.view(model.layout), predicted);
     if (threshold) {
       threshold->apply(predictions, model.layout);
     }
@@ -337,6 +342,9 @@ int predict_input(const PredictRequest& request,
   if (!metrics.empty() && request.format == Format::kJson) {
     metrics = runner.with_probability_metrics(std::move(metrics), input, truth.weights);
   }
+  Diagnostics drift;
+  model::add_prediction_drift_warning(signature.training, predicted, "", drift);
+  input.warnings.append_range(drift);
   const auto warnings = writer.warnings(input.warnings);
   writer.finish(warnings, metric_members(metrics));
   if (writer.errors() > 0 && writer.errors() == input.rows()) {
@@ -346,7 +354,7 @@ int predict_input(const PredictRequest& request,
     const std::string path = save_predictions(request, model, file, link, console);
     show_saved_predictions(request, model, {path, input.rows()}, metrics, warnings, console);
   }
-  console.warn(writer.warnings());
+  console.warn(writer.warnings(drift));
   if (!metrics.empty() && !truth.weights.empty()) {
     console.print_line(scores_text(metrics, model));
     console.print_line(scores.rows(),

@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "base/formats/strict_json.h"
 #include "base/number.h"
+#include "ml/numerics/bin_thresholds.h"
 
 namespace gradmill::evaluation {
 namespace {
@@ -63,6 +64,20 @@ PlotPoints residual_points(const ml::Scores& scores) {
   return points;
 }
 
+void add_prediction_histogram(const ml::Scores& scores, Plots& plots) {
+  std::vector<float> actual;
+  for (const auto& example : scores.examples()) {
+    actual.push_back(static_cast<float>(std::clamp(example.first, -1e38, 1e38)));
+  }
+  std::ranges::sort(actual);
+  plots.prediction_edges = ml::bin_thresholds(actual, 10);
+  plots.prediction_counts.resize(plots.prediction_edges.size() + 1);
+  for (const auto& example : scores.examples()) {
+    ++plots.prediction_counts[ml::bin_of(
+        plots.prediction_edges, static_cast<float>(std::clamp(example.second, -1e38, 1e38)))];
+  }
+}
+
 std::vector<double> flat_points(const PlotPoints& points) {
   std::vector<double> flat;
   for (const auto [x, y] : points) {
@@ -91,6 +106,9 @@ Plots plots_of(const ml::Scores& scores, std::size_t classes) {
   constexpr std::size_t kCellsMax = 5000;
   Plots plots = {.rows = scores.rows(), .residuals = residual_points(scores)};
   plots.has_extremes = !plots.residuals.empty();
+  if (!scores.examples().empty()) {
+    add_prediction_histogram(scores, plots);
+  }
   if (scores.confusions().size() <= kCellsMax) {
     plots.confusions = scores.confusions();
   }
@@ -109,6 +127,10 @@ std::string plots_text(const Plots& plots) {
   nlohmann::json stored = {{"rows", plots.rows}, {"residuals", flat_points(plots.residuals)}};
   if (plots.has_extremes) {
     stored["has_extremes"] = true;
+  }
+  if (!plots.prediction_counts.empty()) {
+    stored["prediction_edges"] = plots.prediction_edges;
+    stored["prediction_counts"] = plots.prediction_counts;
   }
   for (const auto& [index, curves] : plots.curves) {
     stored["classes"].push_back({index, curves.positives, curves.auc, curves.average_precision});
@@ -142,6 +164,8 @@ Plots stored_plots(const formats::ModelFile& model) try {
   for (const nlohmann::json& cell : stored["confusion"]) {
     plots.confusions[{class_index(cell.at(0)), class_index(cell.at(1))}] = stored_count(cell.at(2));
   }
+  plots.prediction_edges = stored.value("prediction_edges", std::vector<float>());
+  plots.prediction_counts = stored.value("prediction_counts", std::vector<std::uint64_t>());
   return plots;
 } catch (const Error&) {
   return {};

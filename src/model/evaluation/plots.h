@@ -33,6 +33,10 @@ struct Plots {
   std::vector<ml::CurvePoint> residuals{};
   /// Whether `residuals` are known to include the lowest and the highest. False in files of 0.3.
   bool has_extremes = false;
+  // A histogram of the first predicted value. Its edges are the deciles of the actual values,
+  // because those of the predictions would tell the folds' members apart from their mean.
+  std::vector<float> prediction_edges{};
+  std::vector<std::uint64_t> prediction_counts{};
 };
 
 /// Summarises `scores` of `classes` classes in a bounded size. The result is reproducible.

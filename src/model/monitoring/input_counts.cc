@@ -1,6 +1,7 @@
 #include "model/monitoring/input_counts.h"
 
 #include <algorithm>
+#include <cstring>
 #include <map>
 
 #include "base/overload.h"
@@ -8,7 +9,7 @@
 namespace gradmill::model {
 namespace {
 
-/// Runs on every cell of every online request, so count_value() is inlined.
+/// Runs on every cell of every online request, so kind_of_value() is inlined.
 [[gnu::flatten]] InputCounts count_records(const Signature& signature, const RecordRows& batch) {
   const std::vector<table::EncodedColumn>& known = signature.encoder.columns();
   const std::vector<ColumnProfile>& usual = signature.training.columns;
@@ -20,7 +21,7 @@ namespace {
     ++counts.rows;
     for (std::size_t k = 0; k < usual.size(); ++k) {
       const table::Cell cell = batch.cells->cells[row * known.size() + k];
-      count_value(cell, batch.cells->texts, known[k], usual[k], counts.columns[k]);
+      ++counts.columns[k][kind_of_value(cell, batch.cells->texts, known[k], usual[k])];
     }
   }
   return counts;
@@ -38,7 +39,8 @@ InputCounts count_table_rows(const Signature& signature, const TableRows& batch)
   InputCounts counts = {rows.size(), std::vector<InputCounts::Column>(usual.size())};
   for (std::size_t k = 0; k < usual.size(); ++k) {
     for (const std::uint32_t row : rows) {
-      count_value(columns[k]->cells[row], columns[k]->texts, known[k], usual[k], counts.columns[k]);
+      ++counts.columns[k][kind_of_value(
+          columns[k]->cells[row], columns[k]->texts, known[k], usual[k])];
     }
   }
   return counts;
@@ -46,33 +48,42 @@ InputCounts count_table_rows(const Signature& signature, const TableRows& batch)
 
 }  // namespace
 
-void count_value(table::Cell cell,
-                 const table::TextPool& texts,
-                 const table::EncodedColumn& known,
-                 const ColumnProfile& usual,
-                 InputCounts::Column& counts,
-                 std::uint64_t times) {
-  const auto count = [&](InputCounts::Kind kind, bool applies) {
-    if (applies) [[unlikely]] {
-      counts[kind] += times;
-    }
-  };
+std::size_t kind_of_value(table::Cell cell,
+                          const table::TextPool& texts,
+                          const table::EncodedColumn& known,
+                          const ColumnProfile& usual) {
   const auto* const number = std::get_if<table::NumericInput>(&known.input);
-  if (number != nullptr && cell.is_number()) {
-    constexpr double kFar = 2;  // Otherwise, the first rows of a sorted table would be unusual.
-    const double x = cell.number();
-    // Unlike the other kinds, this one is common, so a branch would be mispredicted.
-    counts[InputCounts::kNonZero] += times * static_cast<std::uint64_t>(x != 0);
-    count(InputCounts::kBelow, x < usual.minimum);
-    count(InputCounts::kAbove, x > usual.maximum);
-    count(InputCounts::kSmall, kFar * std::abs(x) < usual.small && x != 0);
-    count(InputCounts::kLarge, std::abs(x) > kFar * usual.large);
-  } else if (cell.is_missing()) {
-    count(InputCounts::kMissing, true);
-  } else if (number != nullptr) {
-    count(InputCounts::kMissing, number->treats_as_missing(texts.prefix(cell.text())));
-  } else if (const auto* const category = std::get_if<table::CategoricalInput>(&known.input)) {
-    count(InputCounts::kUnknown, !category->find(texts.format_cell(cell)));
+  if (number != nullptr && cell.is_number()) [[likely]] {
+    return usual.kind_of_number(cell.number());
+  }
+  if (cell.is_missing() ||
+      (number != nullptr && number->treats_as_missing(texts.prefix(cell.text())))) {
+    return InputCounts::kMissing;
+  }
+  if (const auto* const category = std::get_if<table::CategoricalInput>(&known.input)) {
+    const std::optional<std::size_t> index = category->find(texts.format_cell(cell));
+    return index ? usual.kind_of_category(*index) : std::size_t{InputCounts::kUnknown};
+  }
+  return InputCounts::kFirstBin;
+}
+
+void count_predictions(const ColumnProfile& usual,
+                       const PredictionsView& predictions,
+                       InputCounts::Column& counts) {
+  // Reads the arrays directly, because the view's accessors are too slow for large requests.
+  const std::size_t stride = predictions.layout.value_bytes();
+  for (std::size_t row = 0, rows = predictions.rows(); row < rows; ++row) {
+    if (predictions.layout.target_count > 0) {
+      double value = 0;
+      std::memcpy(&value, &predictions.values[row * stride], sizeof value);
+      counts[usual.kind_of_number(value)] += std::isnan(value) ? 0U : 1U;  // NaN marks an error.
+    } else if (!predictions.classes.empty()) {
+      float probability = 0;
+      std::uint16_t index = 0;
+      std::memcpy(&probability, &predictions.values[row * stride], sizeof probability);
+      std::memcpy(&index, &predictions.classes[row * sizeof index], sizeof index);
+      counts[usual.kind_of_category(index)] += std::isnan(probability) ? 0U : 1U;
+    }
   }
 }
 
@@ -105,7 +116,7 @@ void add_counts(InputCounts& total, const InputCounts& part) {
   total.columns.resize(std::max(total.columns.size(), part.columns.size()));
   for (std::size_t k = 0; k < part.columns.size(); ++k) {
     const InputCounts::Column added = part.columns[k];  // A copy cannot alias, so this vectorises.
-#pragma GCC unroll 8
+#pragma GCC unroll 16
     for (std::size_t kind = 0; kind < added.size(); ++kind) {
       total.columns[k][kind] += added[kind];
     }

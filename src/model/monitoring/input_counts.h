@@ -6,13 +6,17 @@
 
 namespace gradmill::model {
 
-/// Adds `cell` to the counts of its column, `times` times.
-void count_value(table::Cell cell,
-                 const table::TextPool& texts,
-                 const table::EncodedColumn& known,
-                 const ColumnProfile& usual,
-                 InputCounts::Column& counts,
-                 std::uint64_t times = 1);
+/// Returns the InputCounts::Kind of a value of the column `known`.
+[[nodiscard]] std::size_t kind_of_value(table::Cell cell,
+                                        const table::TextPool& texts,
+                                        const table::EncodedColumn& known,
+                                        const ColumnProfile& usual);
+
+/// Adds the predictions, except errors, to a histogram with the bins of
+/// TrainingProfile::prediction.
+void count_predictions(const ColumnProfile& usual,
+                       const PredictionsView& predictions,
+                       InputCounts::Column& counts);
 
 /// Counts the values of a batch, except those of incomplete rows. Returns no rows for RawRows,
 /// because encoding hides what is missing or unknown, and for a table that lacks a column.

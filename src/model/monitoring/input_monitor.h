@@ -7,10 +7,10 @@
 
 namespace gradmill::model {
 
-/// Keeps only counters, about 400 bytes per column. Thread-safe.
+/// Keeps only counters, about 1 kB per column. Thread-safe.
 ///
-/// Warnings refer to recent rows, whose weight halves about every 100 rows. They therefore appear
-/// soon after any amount of normal traffic, and end when the input is fixed.
+/// Warnings refer to a sliding window of the last 250 to 500 rows. They therefore appear soon after
+/// any amount of normal traffic, and end when the input is fixed.
 class InputMonitor {
  public:
   /// `signature` need not outlive the monitor.
@@ -23,28 +23,22 @@ class InputMonitor {
   [[nodiscard]] InputStatistics statistics() const;
 
  private:
-  struct Column {
-    std::string name;
-    bool is_categorical = false;
-    ColumnProfile usual;
-    InputCounts::Column training{};
-    std::array<double, InputCounts::kKinds> tolerated{};  // The shares that deserve no warning.
-
-    [[nodiscard]] std::optional<Diagnostic> warning(const InputCounts::Column& counts,
-                                                    std::uint64_t rows) const;
-  };
   struct Class {
     std::string label;
     std::uint64_t training = 0;
   };
+  /// The histograms of consecutive requests.
+  struct Period {
+    std::uint64_t rows = 0;
+    InputCounts inputs{};
+    InputCounts::Column predictions{};
+  };
   struct Counters {
-    InputCounts total;
-    InputCounts recent;
-    InputCounts pending;  // Belongs to both, so that a request updates only one set of counters.
+    InputCounts earlier;  // The inputs before the window.
+    Period previous;      // This and the current period are the window.
+    Period current;
     std::uint64_t predictions = 0;
     std::vector<std::uint64_t> classes;
-
-    void merge_pending();
   };
 
   /// Counts the rows of a classifier, and the class of each.
@@ -52,8 +46,8 @@ class InputMonitor {
   /// Counts the rows of any other model, and the labels that a multi-label model predicts.
   void count_targets(const PredictionsView& predictions);
 
-  std::uint64_t training_rows_;
-  std::vector<Column> columns_;
+  TrainingProfile training_;
+  std::vector<bool> is_categorical_;  // Of each monitored column.
   std::vector<Class> classes_;
   mutable std::mutex mutex_;
   Counters counters_;  // Guarded by mutex_.

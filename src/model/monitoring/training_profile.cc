@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/json_codec.h"
+#include "ml/numerics/bin_thresholds.h"
 #include "model/monitoring/input_counts.h"
 #include "table/profile/value_counts.h"
 
@@ -13,24 +14,49 @@ namespace {
 struct StoredProfile {
   struct Column {
     ColumnProfile usual;
-    InputCounts::Column counts{};
+    std::vector<std::uint64_t> counts{};  ///< By InputCounts::Kind.
+
+    [[nodiscard]] InputCounts::Column histogram() const {
+      InputCounts::Column all{};
+      std::copy_n(counts.begin(), std::min(counts.size(), all.size()), all.begin());
+      return all;
+    }
   };
   std::uint64_t rows = 0;
-  std::vector<Column> columns;
+  std::vector<Column> histograms;
   std::vector<std::uint64_t> classes;
+  /// Replaces `histograms` in version 0.3: the minimum, the maximum, two further bounds, the unseen
+  /// share, and the counts of the kinds before InputCounts::kFirstBin.
+  std::vector<std::vector<double>> columns{};
 };
 
-auto as_tuple(MaybeConst<StoredProfile::Column> auto& column) {
-  auto& usual = column.usual;
-  return std::tuple_cat(
-      std::tie(usual.minimum, usual.maximum, usual.small, usual.large, usual.unseen),
-      std::apply([](auto&... count) { return std::tie(count...); }, column.counts));
+nlohmann::json write_json(const StoredProfile::Column& column) {
+  const ColumnProfile& usual = column.usual;
+  return {JsonMapping::write(usual.minimum),
+          JsonMapping::write(usual.maximum),
+          usual.unseen,
+          usual.edges,
+          usual.categories,
+          column.counts};
+}
+
+void read_json(const nlohmann::json& source, StoredProfile::Column& column) {
+  ColumnProfile& usual = column.usual;
+  JsonMapping::read(source.at(0), usual.minimum);
+  JsonMapping::read(source.at(1), usual.maximum);
+  source.at(2).get_to(usual.unseen);
+  source.at(3).get_to(usual.edges);
+  JsonMapping::read(source.at(4), usual.categories);
+  JsonMapping::read(source.at(5), column.counts);
+  JsonMapping::require_valid(
+      std::max(usual.edges.size(), usual.categories.size()) <= ColumnProfile::kLastBin, "profile");
 }
 
 void visit_fields(MaybeConst<StoredProfile> auto& profile, const auto& field) {
   field("rows", profile.rows);
-  field("columns", profile.columns);
+  field("histograms", profile.histograms);
   field("classes", profile.classes);
+  field("columns", profile.columns);
 }
 
 /// Returns the encoding of a numeric column, or null for other columns, including dates.
@@ -40,58 +66,71 @@ const table::NumericInput* measurement_input(const table::EncodedColumn& known) 
 }
 
 ColumnProfile profile_numbers(std::span<const table::Cell> cells) {
+  constexpr std::size_t kSortedMax = 2048;
   ColumnProfile usual = {.minimum = HUGE_VAL, .maximum = -HUGE_VAL};
-  std::vector<double> sizes;
-  for (const table::Cell cell : cells) {
-    if (cell.is_number()) {
-      const double x = cell.number() + 0.0;  // Otherwise, row order would choose between 0 and -0.
+  std::vector<float> sample;
+  for (std::size_t n = 0; n < cells.size(); ++n) {
+    if (cells[n].is_number()) {
+      const double x =
+          cells[n].number() + 0.0;  // Otherwise, row order would choose between 0 and -0.
       usual.minimum = std::min(usual.minimum, x);
       usual.maximum = std::max(usual.maximum, x);
-      if (x != 0) {
-        sizes.push_back(std::abs(x));
+      if (n % (1 + cells.size() / kSortedMax) == 0 && std::abs(x) < 1e38) {
+        sample.push_back(static_cast<float>(x));
       }
     }
   }
-  if (!sizes.empty()) {
-    const auto tail_end = sizes.begin() + std::ssize(sizes) / 100 + 1;
-    std::partial_sort(sizes.begin(), tail_end, sizes.end());
-    usual.small = *std::prev(tail_end);
-    std::partial_sort(sizes.begin(), tail_end, sizes.end(), std::greater());
-    usual.large = *std::prev(tail_end);
-  }
+  std::ranges::sort(sample);
+  usual.edges = ml::bin_thresholds(sample, InputCounts::kBins);
   return usual.has_range() ? usual : ColumnProfile();
 }
 
-StoredProfile::Column profile_categories(const table::Column& column,
-                                         const table::EncodedColumn& known) {
-  const table::ValueCounts values = table::count_values(column);
-  StoredProfile::Column profile;
-  profile.counts[InputCounts::kMissing] = values.missing;
-  for (const auto& [value, rows] : values.values) {
-    count_value(value, column.texts, known, profile.usual, profile.counts, rows);
-  }
-  const auto singletons = std::ranges::count(values.values, 1U, &table::ValueCount::rows);
-  profile.usual.unseen = static_cast<double>(singletons) / static_cast<double>(column.cells.size());
-  return profile;
+/// Returns the indices with the most `rows`, which get bins of their own.
+std::vector<std::uint32_t> most_frequent_indices(std::span<const std::uint64_t> rows) {
+  Rows indices = rows_from(0, rows.size());
+  std::ranges::stable_sort(
+      indices, std::greater(), [&](std::uint32_t index) { return rows[index]; });
+  indices.resize(std::min(indices.size(), ColumnProfile::kLastBin));
+  return indices;
 }
 
-StoredProfile::Column profile_feature(const table::Column& column,
-                                      const Rows& rows,
-                                      const table::EncodedColumn& known,
-                                      bool is_time) {
-  if (std::holds_alternative<table::CategoricalInput>(known.input)) {
-    return profile_categories(column.part(rows), known);
+void profile_categories(const table::Column& column,
+                        const table::CategoricalInput& input,
+                        ColumnProfile& usual,
+                        InputCounts::Column& counts) {
+  const table::ValueCounts values = table::count_values(column);
+  std::vector<std::uint64_t> known(input.values.size());
+  for (const auto& [value, rows] : values.values) {
+    const std::optional<std::size_t> index = input.find(column.format_cell(value));
+    (index ? known[*index] : counts[InputCounts::kUnknown]) += rows;
   }
-  std::vector<table::Cell> cells(rows.size());
-  std::ranges::transform(rows, cells.begin(), [&](auto row) { return column.cells[row]; });
-  StoredProfile::Column profile;
-  if (measurement_input(known) != nullptr && !is_time) {
-    profile.usual = profile_numbers(cells);
+  usual.categories = most_frequent_indices(known);
+  for (std::size_t index = 0; index < known.size(); ++index) {
+    counts[usual.kind_of_category(index)] += known[index];
   }
-  for (const table::Cell cell : cells) {
-    count_value(cell, column.texts, known, profile.usual, profile.counts);
+  counts[InputCounts::kMissing] = values.missing;
+  const auto singletons = std::ranges::count(values.values, 1U, &table::ValueCount::rows);
+  usual.unseen = static_cast<double>(singletons) / static_cast<double>(column.cells.size());
+}
+
+/// Sets the names by which warnings refer to a column and its categories. Returns false if the
+/// profile does not fit these `values`.
+bool name_profile(const std::string& name,
+                  std::span<const std::string> values,
+                  ColumnProfile& usual) {
+  usual.name = name;
+  for (const std::uint32_t index : usual.categories) {
+    if (index >= values.size()) {
+      return false;
+    }
+    usual.category_names.push_back(values[index]);
   }
-  return profile;
+  return true;
+}
+
+std::span<const std::string> categories_of(const table::EncodedColumn& known) {
+  const auto* const input = std::get_if<table::CategoricalInput>(&known.input);
+  return input == nullptr ? std::span<const std::string>() : input->values;
 }
 
 std::size_t profiled_class_count(const Signature& signature) {
@@ -114,20 +153,26 @@ std::vector<std::uint64_t> count_training_classes(const Signature& signature,
   return classes;
 }
 
-/// Returns what an encoder knows: its outer bin edges are the training range.
-ColumnProfile profile_from_encoding(const table::EncodedColumn& known) {
-  const table::NumericInput* const number = measurement_input(known);
-  if (number == nullptr || number->edges.empty()) {
-    return {};
-  }
-  return {number->edges.front(), number->edges.back()};
-}
-
-StoredProfile parse_stored_profile(std::string_view text) try {
+template <class Stored>
+Stored parse_stored(std::string_view text) try {
   constexpr std::size_t kBytesMax = 1U << 20U;  // Bounds the memory for an untrusted file.
-  return text.empty() ? StoredProfile() : decode_json<StoredProfile>(text.substr(0, kBytesMax));
+  return text.empty() ? Stored() : decode_json<Stored>(text.substr(0, kBytesMax));
 } catch (const Error&) {
   return {};  // Predictions do not depend on the profile.
+}
+
+/// Converts a column of version 0.3, whose usual values all share one bin.
+StoredProfile::Column upgraded_column(std::vector<double> fields, std::uint64_t rows) {
+  constexpr std::size_t kFirstCount = 5;
+  fields.resize(kFirstCount + InputCounts::kFirstBin);
+  StoredProfile::Column column = {
+      {.minimum = fields[0], .maximum = fields[1], .unseen = fields[4]}};
+  for (const double count : std::span(fields).subspan(kFirstCount)) {
+    rows -= column.counts.emplace_back(
+        count > 0 && count < 1e18 ? std::min(rows, static_cast<std::uint64_t>(count)) : 0);
+  }
+  column.counts.push_back(rows);
+  return column;
 }
 
 }  // namespace
@@ -137,13 +182,27 @@ TrainingProfile TrainingProfile::fitted(const Signature& signature,
                                         std::span<const std::uint32_t> rows,
                                         const std::string& time) {
   TrainingProfile profile = {{}, {rows.size()}, count_training_classes(signature, table, rows)};
-  Rows ascending(rows.begin(), rows.end());  // Lets every column be read sequentially.
+  Rows ascending(rows.begin(), rows.end());  // Lets a column be read sequentially.
   std::ranges::sort(ascending);
+  std::vector<table::Cell> all;
+  std::vector<table::Cell> cells(rows.size());
   for (const table::Column* const column : monitored_columns(signature.encoder, table)) {
     const table::EncodedColumn& known = signature.encoder.columns()[profile.columns.size()];
-    const auto [usual, counts] = profile_feature(*column, ascending, known, known.name == time);
-    profile.counts.columns.push_back(counts);
-    profile.columns.push_back(usual);
+    ColumnProfile& usual = profile.columns.emplace_back();
+    InputCounts::Column& counts = profile.counts.columns.emplace_back();
+    if (const auto* const input = std::get_if<table::CategoricalInput>(&known.input)) {
+      profile_categories(column->part(ascending), *input, usual, counts);
+    } else {
+      all.assign(column->cells.begin(), column->cells.end());
+      std::ranges::transform(rows, cells.begin(), [&](std::uint32_t row) { return all[row]; });
+      if (measurement_input(known) != nullptr && known.name != time) {
+        usual = profile_numbers(cells);
+      }
+      for (const table::Cell cell : cells) {
+        ++counts[kind_of_value(cell, column->texts, known, usual)];
+      }
+    }
+    name_profile(known.name, categories_of(known), usual);
   }
   return profile;
 }
@@ -151,7 +210,7 @@ TrainingProfile TrainingProfile::fitted(const Signature& signature,
 std::string TrainingProfile::text() const {
   StoredProfile stored = {counts.rows, {}, classes};
   for (std::size_t k = 0; k < columns.size(); ++k) {
-    stored.columns.push_back({columns[k], counts.columns[k]});
+    stored.histograms.push_back({columns[k], {counts.columns[k].begin(), counts.columns[k].end()}});
   }
   return encode_json(stored);
 }
@@ -159,19 +218,50 @@ std::string TrainingProfile::text() const {
 TrainingProfile TrainingProfile::from_text(std::string_view text, const Signature& signature) {
   const std::vector<table::EncodedColumn>& known = signature.encoder.columns();
   const std::size_t width = signature.takes_items() ? 0 : std::min(known.size(), kMonitoredMax);
-  StoredProfile stored = parse_stored_profile(text);
-  if (stored.columns.size() != width || stored.classes.size() != profiled_class_count(signature)) {
-    stored = {};
-    for (const table::EncodedColumn& column : std::span(known).first(width)) {
-      stored.columns.push_back({profile_from_encoding(column)});
-    }
+  auto stored = parse_stored<StoredProfile>(text);
+  for (const std::vector<double>& fields : stored.columns) {
+    stored.histograms.push_back(upgraded_column(fields, stored.rows));
+  }
+  if (stored.histograms.size() != width ||
+      stored.classes.size() != profiled_class_count(signature)) {
+    stored = {0, std::vector<StoredProfile::Column>(width), {}};
   }
   TrainingProfile profile = {{}, {stored.rows}, std::move(stored.classes)};
-  for (const StoredProfile::Column& column : stored.columns) {
-    profile.columns.push_back(column.usual);
-    profile.counts.columns.push_back(column.counts);
+  for (std::size_t k = 0; k < width; ++k) {
+    profile.counts.columns.push_back(stored.histograms[k].histogram());
+    if (!name_profile(known[k].name,
+                      categories_of(known[k]),
+                      profile.columns.emplace_back(std::move(stored.histograms[k].usual)))) {
+      return from_text("", signature);
+    }
   }
   return profile;
+}
+
+TrainingProfile TrainingProfile::of(const formats::ModelFile& model, const Signature& signature) {
+  TrainingProfile profile = from_text(model.metadata_value("training_profile"), signature);
+  auto predicted = parse_stored<StoredProfile::Column>(model.metadata_value(kPredictionProfileKey));
+  if (name_profile("", signature.labels, predicted.usual)) {
+    profile.predictions = predicted.histogram();
+    profile.prediction = std::move(predicted.usual);
+  }
+  return profile;
+}
+
+std::string class_profile_text(std::span<const std::uint64_t> rows) {
+  StoredProfile::Column column = {{.categories = most_frequent_indices(rows)},
+                                  std::vector<std::uint64_t>(InputCounts::kKinds)};
+  for (std::size_t index = 0; index < rows.size(); ++index) {
+    column.counts[column.usual.kind_of_category(index)] += rows[index];
+  }
+  return encode_json(column);
+}
+
+std::string value_profile_text(std::span<const float> edges, std::span<const std::uint64_t> rows) {
+  StoredProfile::Column column = {{.edges = {edges.begin(), edges.end()}},
+                                  std::vector<std::uint64_t>(InputCounts::kFirstBin)};
+  column.counts.append_range(rows);
+  return encode_json(column);
 }
 
 }  // namespace gradmill::model

@@ -115,7 +115,7 @@ void extrapolate_profile(const Planning& planning, model::TrainingProfile& profi
 
 /// Records what the model has to know about its table. `labelled` are all usable rows of the
 /// sample.
-void describe_table(const Planning& planning, const model::Rows& labelled, TrainingPlan& plan) {
+void describe_table(Planning& planning, const model::Rows& labelled, TrainingPlan& plan) {
   const table::Schema& schema = planning.schema;
   const model::Signature& signature = planning.signature;
   TableOrigin& origin = plan.table;
@@ -138,6 +138,7 @@ void describe_table(const Planning& planning, const model::Rows& labelled, Train
     extrapolate_profile(planning, profile);
   }
   origin.profile = profile.text();
+  planning.signature.training = std::move(profile);
   plan.has_sample_weights = schema.weight.has_value();
 }
 

@@ -5,6 +5,8 @@
 
 #include "base/error.h"
 #include "ml/parameter_bytes.h"
+#include "model/monitoring/drift.h"
+#include "model/monitoring/input_counts.h"
 #include "pipeline/plan/outliers.h"
 #include "pipeline/plan/planning.h"
 #include "pipeline/plan/row_split.h"
@@ -39,7 +41,13 @@ model::Rows labelled_validation_rows(Planning& planning) {
   table::Table& table = profile.sample();
   const std::string& name = planning.facts.files.validation.front();
   Diagnostics notes = reader_notes(planning.facts.validation_notes, profile);
-  for (Diagnostic& warning : planning.signature.prepare_table(table, name)) {
+  Diagnostics warnings = planning.signature.prepare_table(table, name);
+  const model::Rows all = model::rows_from(0, table.rows());
+  model::add_drift_warnings(planning.signature.training,
+                            model::count_inputs(planning.signature, model::TableRows{&table, all}),
+                            "",
+                            warnings);
+  for (Diagnostic& warning : warnings) {
     notes.push_back(profile.qualify(std::move(warning)));
   }
   for (Diagnostic& note : notes) {

@@ -11,6 +11,8 @@
 #include "base/error.h"
 #include "base/formats/text.h"
 #include "model/bad_rows.h"
+#include "model/monitoring/drift.h"
+#include "model/monitoring/input_counts.h"
 
 namespace gradmill::pipeline {
 namespace {
@@ -79,7 +81,19 @@ PredictionInput prepared_input(const model::Signature& signature,
   return input;
 }
 
+void check_drift(const model::Signature& signature, PredictionInput& input) {
+  if (input.rows() >= model::kDriftRowsMin) {
+    model::add_drift_warnings(
+        signature.training, input.value_counts(signature), "", input.warnings);
+  }
+}
+
 }  // namespace
+
+InputCounts PredictionInput::value_counts(const model::Signature& signature) const {
+  const model::Rows all = model::rows_from(0, table.rows());
+  return model::count_inputs(signature, model::TableRows{&table, all, incomplete});
+}
 
 std::vector<std::string> PredictionInput::row_names(std::size_t first, std::size_t count) const {
   std::vector<std::string> names(items.empty() ? 0 : count);
@@ -137,6 +151,7 @@ PredictionInput table_input(const model::Signature& signature,
                             const std::string& name) {
   PredictionInput input = prepared_input(signature, std::move(table), name);
   model::require_usable_row(input.table, name);
+  check_drift(signature, input);
   input.details = RowDetails::of(input.table, {});
   return input;
 }
@@ -147,6 +162,7 @@ PredictionInput identified_table_input(const model::Signature& signature,
                                        const std::vector<std::string>& keep) {
   PredictionInput input = table_part_input(signature, std::move(table), name, keep);
   model::require_usable_row(input.table, name);
+  check_drift(signature, input);
   return input;
 }
 

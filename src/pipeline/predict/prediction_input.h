@@ -24,6 +24,8 @@ struct PredictionInput {
   [[nodiscard]] std::size_t rows() const { return is_table() ? table.rows() : items.size(); }
   /// Returns the names of `count` items, starting at `first`, or nothing if there are no items.
   [[nodiscard]] std::vector<std::string> row_names(std::size_t first, std::size_t count) const;
+  /// Returns the histograms of the table's usable rows; see model/monitoring/drift.h.
+  [[nodiscard]] InputCounts value_counts(const model::Signature& signature) const;
   /// Returns `warnings` and a summary of the unusable rows, for results without per-row errors.
   [[nodiscard]] Diagnostics all_warnings() const;
 };
@@ -41,7 +43,7 @@ struct PredictionInput {
                                                     const table::ReadOptions& given = {},
                                                     const std::vector<std::string>& keep = {});
 
-/// Matches a table to the model's columns, and finds its unusable rows. Throws
+/// Matches a table to the model's columns, finds its unusable rows, and tests for drift. Throws
 /// Error(kInvalidInput), prefixed with `name`, if a column is absent or no row is usable.
 [[nodiscard]] PredictionInput table_input(const model::Signature& signature,
                                           table::Table table,
@@ -54,7 +56,8 @@ struct PredictionInput {
                                                      const std::string& name,
                                                      const std::vector<std::string>& keep = {});
 
-/// Like identified_table_input(), for a part of a table, which need not have a usable row.
+/// Like identified_table_input(), for a part of a table, which need not have a usable row,
+/// and is not tested for drift.
 /// With `imputes_all`, invalid numbers and dates are imputed however many the part has.
 [[nodiscard]] PredictionInput table_part_input(const model::Signature& signature,
                                                table::Table table,

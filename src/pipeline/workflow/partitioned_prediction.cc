@@ -7,6 +7,8 @@
 #include "base/binary_codec.h"
 #include "base/plain_text.h"
 #include "job/prediction/prediction_kind.h"
+#include "model/monitoring/drift.h"
+#include "model/monitoring/input_counts.h"
 #include "pipeline/evaluate/evaluation.h"
 #include "pipeline/predict/bucket_output.h"
 #include "pipeline/predict/prediction_writer.h"
@@ -65,6 +67,9 @@ struct PredictedRows {
   TypedColumns columns;  ///< They end with `error` only if there are errors.
   Diagnostics warnings;
   FileDecimals decimals;
+  // A partition of a sorted table is no sample of it, so only the totals are tested for drift.
+  InputCounts inputs;
+  InputCounts::Column predictions{};
 
   void append(const PredictedRows& next, const std::string& path) {
     const auto common = [](const PredictedRows& part) {
@@ -91,6 +96,8 @@ struct PredictedRows {
     errors += next.errors;
     std::ranges::copy(next.warnings, std::back_inserter(warnings));
     merge_decimals(decimals, next.decimals);
+    model::add_counts(inputs, next.inputs);
+    std::ranges::transform(predictions, next.predictions, predictions.begin(), std::plus());
   }
 };
 
@@ -105,7 +112,10 @@ auto as_tuple(MaybeConst<PredictedRows> auto& part) {
                   part.first_error,
                   part.columns,
                   part.warnings,
-                  part.decimals);
+                  part.decimals,
+                  part.inputs.rows,
+                  part.inputs.columns,
+                  part.predictions);
 }
 
 /// The attachments are the chunks of predicted rows.
@@ -167,6 +177,9 @@ std::string predict_stage(const job::StageInput& task) {
     }
   }
   Predictions predicted = predict_range(*loaded, input, 0, input.rows(), {task.threads, task.stop});
+  part.inputs = input.value_counts(signature);
+  model::count_predictions(
+      signature.training.prediction, predicted.view(loaded->layout()), part.predictions);
   if (options.threshold) {
     BinaryReader::require(options.threshold->label < loaded->layout().probabilities);
     options.threshold->apply(predicted, loaded->layout());
@@ -461,6 +474,8 @@ void predict_partitions(const PredictionPlan& plan, StageRunner& runner, job::Wo
   summary.misclassified = all.misclassified;
   summary.unlabelled = all.rows - all.labelled;
   PredictionFile file = {{}, source.is_parquet, all.errors, condense(all.warnings)};
+  model::add_drift_warnings(signature.training, all.inputs, "", file.warnings);
+  model::add_prediction_drift_warning(signature.training, all.predictions, "", file.warnings);
   if (source.destination.empty()) {
     file.chunks = write_stored_file(parts, source, runner);
   } else {

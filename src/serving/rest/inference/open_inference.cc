@@ -263,7 +263,7 @@ http::Response infer(Call& call) {
     require_all_rows(predictions.view(model->served->layout));
   }
   auto warnings = call.host.warnings_on(reference_in(call), *model);
-  std::ranges::move(model->signature->drift_warnings(rows, invalid_rows),
+  std::ranges::move(model->signature->input_warnings(rows, invalid_rows),
                     std::back_inserter(warnings));
   const PredictionsView view = predictions.view(model->served->layout);
   return inference_response(

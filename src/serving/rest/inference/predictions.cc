@@ -186,7 +186,7 @@ http::Response predict_json(Call& call,
   }
   const Predictions predictions =
       predict_records(call, model, {&cells, count, {}, items}, body_bytes);
-  std::ranges::move(model.signature->drift_warnings(cells, {}), std::back_inserter(warnings));
+  std::ranges::move(model.signature->input_warnings(cells, {}), std::back_inserter(warnings));
   return predictions_response(model, predictions, warnings);
 }
 

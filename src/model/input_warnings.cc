@@ -1,4 +1,4 @@
-#include "model/drift.h"
+#include "model/input_warnings.h"
 
 #include <algorithm>
 #include <cmath>
@@ -7,6 +7,8 @@
 
 #include "base/formats/text.h"
 #include "base/number_text.h"
+#include "model/monitoring/drift.h"
+#include "model/monitoring/input_counts.h"
 #include "model/signature.h"
 #include "table/cell_text.h"
 #include "table/date_text.h"
@@ -15,7 +17,7 @@
 namespace gradmill::model {
 namespace {
 
-/// A column of table::CellRows, with the members of table::Column that the drift checks use.
+/// A column of table::CellRows, with the members of table::Column that the checks use.
 struct RecordColumn {
   const std::string& name;
   std::span<const table::Cell> cells;
@@ -23,6 +25,16 @@ struct RecordColumn {
 
   [[nodiscard]] std::string format_cell(table::Cell cell) const { return texts.format_cell(cell); }
 };
+
+/// Returns the share of unseen values from which a column deserves a warning. It is high if the
+/// column had many or rare categories in training.
+double tolerated_unseen_share(const table::EncodedColumn& known) {
+  const auto* const category = std::get_if<table::CategoricalInput>(&known.input);
+  const bool is_open =
+      category != nullptr &&
+      (category->has_others || category->values.size() > table::kOneHotCategoriesMax);
+  return is_open ? 0.8 : 0.1;
+}
 
 /// Returns a warning if at least 10% of the values are categories, or missing values, that did not
 /// occur in training.
@@ -62,40 +74,6 @@ std::optional<Diagnostic> unseen_values_warning(const auto& column,
           categorical == nullptr || categorical->values.empty()
               ? ""
               : "; known categories include " + formats::in_quotes(categorical->values.front()))};
-}
-
-/// Returns a warning if at least 90% of the values are far outside the training range.
-std::optional<Diagnostic> range_shift_warning(const auto& column,
-                                              const table::EncodedColumn& known) {
-  constexpr std::size_t kMinRows = 10;
-  const auto* const input = std::get_if<table::NumericInput>(&known.input);
-  if (column.cells.size() < kMinRows || input == nullptr || input->edges.empty() ||
-      !input->date_format.empty()) {
-    return std::nullopt;
-  }
-  const double least = input->edges.front();
-  const double span = input->edges.back() - least;
-  const auto is_beyond = [&](table::Cell cell) {
-    const double x = cell.is_number() ? cell.number() : least;
-    return x < least - span || x > least + 2 * span || (x > 0 && 10 * x < least);
-  };
-  const auto first = std::find_if(column.cells.begin(), column.cells.end(), is_beyond);
-  const auto count = static_cast<std::size_t>(std::count_if(first, column.cells.end(), is_beyond));
-  if (count < kMinRows || 10 * count < 9 * column.cells.size()) {
-    return std::nullopt;
-  }
-  return Diagnostic{
-      .code = "out_of_range",
-      .column = column.name,
-      .message = fmt::format("column {}: {} of {} values, e.g. {:.7g}, are far outside "
-                             "the training range of {:.7g} to {:.7g}; check "
-                             "the unit and the decimal separator",
-                             formats::in_quotes(column.name),
-                             count,
-                             column.cells.size(),
-                             (*first).number(),
-                             least,
-                             input->edges.back())};
 }
 
 /// Returns a warning if a feature column matched by position seems to hold class labels.
@@ -252,21 +230,10 @@ std::optional<Diagnostic> most_specific_warning(const auto& column,
   if (auto warning = notation_warning(column, known, header)) {
     return warning;
   }
-  if (auto warning = range_shift_warning(column, known)) {
-    return warning;
-  }
   return unseen_values_warning(column, known);
 }
 
 }  // namespace
-
-double tolerated_unseen_share(const table::EncodedColumn& known) {
-  const auto* const category = std::get_if<table::CategoricalInput>(&known.input);
-  const bool is_open =
-      category != nullptr &&
-      (category->has_others || category->values.size() > table::kOneHotCategoriesMax);
-  return is_open ? 0.8 : 0.1;
-}
 
 std::set<double> numeric_labels(const std::vector<std::string>& labels) {
   std::set<double> numbers;
@@ -279,10 +246,10 @@ std::set<double> numeric_labels(const std::vector<std::string>& labels) {
   return numbers;
 }
 
-std::optional<Diagnostic> column_drift_warning(const table::Column& column,
-                                               const table::EncodedColumn& known,
-                                               const table::Header& header,
-                                               const std::set<double>& labels) {
+std::optional<Diagnostic> column_warning(const table::Column& column,
+                                         const table::EncodedColumn& known,
+                                         const table::Header& header,
+                                         const std::set<double>& labels) {
   const auto* const number = std::get_if<table::NumericInput>(&known.input);
   if (number != nullptr && std::abs(number->mean) > 1 && !header.units.contains(known.name) &&
       table::number_signs(column).contains("%")) {
@@ -323,7 +290,7 @@ std::optional<Diagnostic> date_order_warning(const table::Column& column,
   return warning;
 }
 
-Diagnostics Signature::drift_warnings(const table::CellRows& rows,
+Diagnostics Signature::input_warnings(const table::CellRows& rows,
                                       std::span<const std::uint32_t> skipped) const {
   const std::vector<table::EncodedColumn>& columns = encoder.columns();
   Diagnostics warnings;
@@ -334,12 +301,16 @@ Diagnostics Signature::drift_warnings(const table::CellRows& rows,
     }
   }
   std::vector<table::Cell> cells(row_starts.size());
-  for (std::size_t k = 0; k < columns.size() && warnings.size() < kDriftWarningsMax; ++k) {
+  for (std::size_t k = 0; k < columns.size() && warnings.size() < kInputWarningsMax; ++k) {
     std::ranges::transform(row_starts, cells.begin(), [k](const auto* row) { return row[k]; });
     const RecordColumn column = {columns[k].name, cells, rows.texts};
     if (auto warning = most_specific_warning(column, columns[k], encoder.header())) {
       warnings.push_back(*std::move(warning));
     }
+  }
+  if (row_starts.size() >= kDriftRowsMin) {
+    const RecordRows records = {&rows, rows.cells.size() / columns.size(), skipped};
+    add_drift_warnings(training, count_inputs(*this, records), "", warnings);
   }
   return warnings;
 }
