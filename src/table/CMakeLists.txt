@@ -5,7 +5,7 @@ gradmill_sources(gradmill_model_rows
   SOURCES cell_text.cc cells.cc date_text.cc notation.cc number_index.cc quantity.cc spellings.cc table.cc
           text_pool.cc words.cc
           encode/compact_row.cc encode/encoder.cc encode/encoder_fit.cc encode/text_features.cc
-          profile/column_summary.cc profile/row_order.cc profile/value_counts.cc
+          profile/column_summary.cc profile/leakage.cc profile/row_order.cc profile/value_counts.cc
           read/array_columns.cc read/array_table.cc read/byte_input.cc read/gzip_reader.cc read/raw_rows.cc
           read/csv/line_filter.cc read/csv/text_buffer.cc read/csv/text_input.cc read/csv/text_table.cc
           read/formats/arrow_table.cc

@@ -16,6 +16,7 @@
 #include "base/secret_hash.h"
 #include "gradmill/options.h"
 #include "table/cell_text.h"
+#include "table/profile/leakage.h"
 
 namespace gradmill::table {
 namespace {
@@ -66,104 +67,6 @@ void warn_about_rare_classes(Schema& schema, const std::vector<double>& observat
                                 formats::in_quotes(first->value),
                                 first->rows)});
   }
-}
-
-/// Returns whether each column value maps to a single label, with enough rows to rule out chance.
-bool determines_label(const Column& column, const ValueStats& stats, const Column& label) {
-  constexpr std::uint64_t kMinRowsPerValue = 5;
-  const std::size_t rows = column.cells.size();
-  std::size_t labelled = 0;
-  if (stats.values < 2 || stats.values * kMinRowsPerValue > rows) {
-    return false;
-  }
-  std::unordered_map<std::uint64_t, Cell, SecretHash> labels;
-  for (std::size_t row = 0; row < rows; ++row) {
-    if (label.cells[row].is_missing()) {
-      continue;
-    }
-    ++labelled;
-    const auto [known, is_new] =
-        labels.try_emplace(std::bit_cast<std::uint64_t>(column.cells[row]), label.cells[row]);
-    if (!is_new && known->second != label.cells[row]) {
-      return false;
-    }
-  }
-  return labels.size() * kMinRowsPerValue <= labelled;
-}
-
-/// Returns whether the classes occupy disjoint ranges of the column, like pass and fail of a score.
-bool separates_classes(const Column& column, const Column& label, const Schema& schema) {
-  constexpr std::size_t kMaxClasses = 20;
-  constexpr std::uint64_t kMinRowsPerRange = 20;
-  struct Range {
-    Cell label;
-    double minimum = 0;
-    double maximum = 0;
-    std::uint64_t rows = 0;
-  };
-  if (schema.classes.size() > kMaxClasses) {
-    return false;
-  }
-  std::vector<Range> ranges;
-  for (std::size_t row = 0; row < column.cells.size(); ++row) {
-    const Cell kind = label.cells[row];
-    if (kind.is_missing() || !column.cells[row].is_number()) {
-      continue;
-    }
-    const double x = column.cells[row].number();
-    const auto known = std::find_if(ranges.begin(), ranges.end(), [&](const Range& candidate) {
-      return candidate.label == kind;
-    });
-    Range& range = known == ranges.end() ? ranges.emplace_back(Range{kind, x, x}) : *known;
-    range = {kind, std::min(range.minimum, x), std::max(range.maximum, x), range.rows + 1};
-    for (const Range& other : ranges) {
-      if (other.label != kind && other.minimum <= range.maximum && range.minimum <= other.maximum) {
-        return false;
-      }
-    }
-  }
-  return std::count_if(ranges.begin(), ranges.end(), [](const Range& candidate) {
-           return candidate.rows >= kMinRowsPerRange;
-         }) > 1;
-}
-
-/// Returns whether a numeric column is perfectly correlated with the regression target.
-bool is_perfectly_correlated(const Column& column, const Column& target) {
-  constexpr double kAlmostOne = 1 - 1e-9;
-  double rows = 0;
-  double mean_x = 0;
-  double mean_y = 0;
-  double xx = 0;
-  double yy = 0;
-  double xy = 0;
-  for (std::size_t row = 0; row < column.cells.size(); ++row) {  // Welford, 1962.
-    const Cell cell = column.cells[row];
-    const Cell truth = target.cells[row];
-    if (!cell.is_number() || !truth.is_number()) {
-      continue;
-    }
-    ++rows;
-    const double x = cell.number() - mean_x;
-    const double y = truth.number() - mean_y;
-    mean_x += x / rows;
-    mean_y += y / rows;
-    xx += x * (cell.number() - mean_x);
-    yy += y * (truth.number() - mean_y);
-    xy += x * (truth.number() - mean_y);
-  }
-  constexpr double kMinCount = 3;
-  return rows > kMinCount && xy * xy > kAlmostOne * xx * yy && xx > 0 && yy > 0;
-}
-
-bool leaks_label(const Table& table, std::size_t n, const ValueStats& stats, const Schema& schema) {
-  const Column& column = table.columns[n];
-  if (schema.task == Task::kRegression && schema.target_classes.empty()) {
-    return is_perfectly_correlated(column, table.columns[schema.targets.front()]);
-  }
-  return std::ranges::any_of(schema.targets, [&](std::size_t target) {
-    const Column& label = table.columns[target];
-    return determines_label(column, stats, label) || separates_classes(column, label, schema);
-  });
 }
 
 /// Returns whether the values look like row numbers of a table from which rows were removed.
@@ -356,6 +259,7 @@ void add_data_warnings(const Table& table,
   if (has_classes && schema.classes.size() < 2) {
     return;
   }
+  const std::vector<std::size_t> leaking = find_leaking_columns(table, schema);
   for (std::size_t n = 0; n < table.columns.size(); ++n) {
     const Column& column = table.columns[n];
     if (!schema.is_feature(n)) {
@@ -365,13 +269,13 @@ void add_data_warnings(const Table& table,
     if (schema.columns[n].type == ColumnType::kNumber && schema.time != n) {
       warn_about_numeric_id(column, column_stats[n], schema);
     }
-    if (leaks_label(table, n, column_stats[n], schema)) {
+    if (std::ranges::contains(leaking, n)) {
       schema.suspects_leak = true;
       schema.warnings.push_back(
           {.code = "target_leakage",
            .column = column.name,
            .message = "column " + formats::in_quotes(column.name) +
-                      " predicts the label perfectly (possible leakage)",
+                      " alone predicts the label almost perfectly (possible leakage)",
            .remedy = {"ignore",
                       join_list({column.name}),
                       "if it is not available at prediction time, exclude it: {}"}});

@@ -69,7 +69,7 @@ struct Schema {
   Cell total{};
   std::optional<std::size_t> group{};  ///< Index of the column named by SchemaOptions::group.
   std::optional<std::size_t> time{};   ///< Index of the column named by SchemaOptions::time.
-  bool suspects_leak = false;          ///< Whether a feature predicts the label perfectly.
+  bool suspects_leak = false;          ///< Whether a feature alone seems to reveal the label.
   /// For multi-label classification, the negative and the positive class of each label column.
   /// The task is then kRegression, and the targets are 0 and 1. Empty otherwise.
   std::vector<std::array<std::string, 2>> target_classes{};

@@ -1,0 +1,21 @@
+// Finds the columns that reveal the label.
+//
+// Each column alone predicts the label by its nearest neighbours, in two-fold cross-validation.
+// Like the predictive power score (Wetschoreck 2020), the result is compared with a constant
+// prediction.
+#pragma once
+
+#include <cstddef>
+#include <vector>
+
+#include "table/profile/schema.h"
+
+namespace gradmill::table {
+
+/// Returns the features that alone predict a label almost perfectly, by their values or by being
+/// missing. Uses a bounded sample of the rows, which does not depend on their order. Rows of one
+/// group, and repeated rows, share a fold. Ignores sample weights. Thread-safe.
+[[nodiscard]] std::vector<std::size_t> find_leaking_columns(const Table& table,
+                                                            const Schema& schema);
+
+}  // namespace gradmill::table
