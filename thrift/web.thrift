@@ -150,7 +150,7 @@ struct TrainDataRequest {
   14: optional list<string> nodes  // Run only on these nodes, given by name or host:port.
 }
 
-/** Points an alias at a version, unless it leaks its target or is worse on the same rows. */
+/** Points an alias at a version, unless it is no better than a constant or is worse on the same rows. */
 struct PromotionRequest {
   1: string reference,                // The candidate, as NAME@VERSION or NAME@ALIAS.
   2: string alias_name = "champion",  // The alias to move.
@@ -424,7 +424,8 @@ struct Evaluation {
   10: list<ModelEvaluation> models,
   11: string by,
   12: list<GroupEvaluation> groups,
-  13: list<common.Diagnostic> warnings
+  13: list<common.Diagnostic> warnings,
+  14: string resampled_by  // The column whose groups of rows the bootstrap draws, or empty.
 }
 
 /** A row of the data that a model was trained or validated on. */

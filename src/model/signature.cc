@@ -205,6 +205,12 @@ Signature Signature::of(const formats::ModelFile& model, const std::string& name
   signature.labels = formats::labels_of(model);
   signature.decision = formats::decision_of(model);
   const std::size_t targets = std::max(1U, model.problem.target_count());
+  signature.fingerprint = model.metadata_value("row_fingerprint");
+  signature.group = model.metadata_value("group");
+  if (const std::string split = model.metadata_value("split");
+      signature.group.empty() && split.starts_with("group ")) {
+    signature.group = split.substr(split.find(' ') + 1);  // Version 0.3 stored only this.
+  }
   std::size_t embedded = 0;
   if (model.backbone) {
     signature.backbone = model.backbone->info;

@@ -35,6 +35,8 @@ struct Signature {
   std::vector<std::string> text_columns{};
   ml::Decision decision{};     ///< plain() knows only its positive class.
   TrainingProfile training{};  ///< For input monitoring. Empty for plain().
+  std::string fingerprint{};   ///< Of the training rows; see row_fingerprint.h. May be empty.
+  std::string group{};         ///< The column whose rows shared a validation fold, or empty.
 
   /// Returns whether an input is one image or one text, rather than a table row.
   [[nodiscard]] bool takes_items() const {

@@ -46,6 +46,8 @@ struct TableOrigin {
   std::optional<BlobRef> schema{};
   bool whole_images = false;  ///< Whether images were embedded with ImageFit::kWhole.
   std::string profile{};      ///< From model::TrainingProfile::text(), or empty.
+  std::string fingerprint{};  ///< From model::row_fingerprint(), or empty.
+  std::string group{};        ///< The column of the option `group`, or empty.
   /// If many rows repeat, the scored rows that do not, as in protocol/row_mask.h. A row's index is
   /// that of ml::HeldOut::rows.
   std::string unrepeated_rows{};

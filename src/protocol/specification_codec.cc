@@ -39,6 +39,8 @@ void visit_training_fields(auto& plan, const auto& field) {
   field("split", plan.table.split);
   field("schema", plan.table.schema);
   field("profile", plan.table.profile);
+  field("fingerprint", plan.table.fingerprint);
+  field("group", plan.table.group);
   field("unrepeated_rows", plan.table.unrepeated_rows);
 }
 

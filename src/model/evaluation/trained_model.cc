@@ -215,6 +215,12 @@ std::map<std::string, std::string> job_metadata(const JobSpecification& specific
   if (!plan.table.profile.empty()) {
     metadata["training_profile"] = plan.table.profile;
   }
+  if (!plan.table.fingerprint.empty()) {
+    metadata["row_fingerprint"] = plan.table.fingerprint;
+  }
+  if (!plan.table.group.empty()) {
+    metadata["group"] = plan.table.group;
+  }
   if (ml::has_classes(specification.objective())) {
     metadata["labels"] = nlohmann::json(labels_of(specification)).dump();
   }

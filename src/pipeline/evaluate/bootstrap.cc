@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <cmath>
+#include <map>
+#include <numeric>
 
 #include "ml/numerics/split_mix.h"
 
@@ -16,24 +18,39 @@ constexpr std::size_t kSmallResampleRows = 2000;
 Bootstrap::Bootstrap(std::size_t rows,
                      std::size_t resamples,
                      std::size_t draws_max,
-                     std::uint64_t seed)
-    : rows_(rows),
-      resample_rows_(std::min(rows, std::max(kSmallResampleRows, draws_max / kFewResamples))),
-      seeds_(rows < 2 ? 0 : std::min(resamples, std::max(kFewResamples, draws_max / rows))) {
+                     std::uint64_t seed,
+                     std::span<const std::uint64_t> subjects)
+    : unit_of_row_(rows), units_(rows) {
+  std::iota(unit_of_row_.begin(), unit_of_row_.end(), 0U);
+  if (!subjects.empty()) {
+    std::map<std::uint64_t, std::uint32_t> units;
+    for (std::size_t row = 0; row < rows; ++row) {
+      unit_of_row_[row] =
+          units.try_emplace(subjects[row], static_cast<std::uint32_t>(units.size())).first->second;
+    }
+    units_ = units.size();
+  }
+  if (units_ < 2) {
+    drawn_units_ = units_;
+    return;
+  }
+  drawn_units_ =
+      std::min(units_, std::max(kSmallResampleRows, draws_max / kFewResamples * units_ / rows));
+  seeds_.resize(std::min(resamples, std::max(kFewResamples, draws_max / rows)));
   ml::SplitMix64 random(seed);
   std::ranges::generate(seeds_, [&] { return random.next(); });
 }
 
 std::vector<std::pair<std::uint32_t, std::uint32_t>> Bootstrap::draw(std::size_t resample) const {
   ml::SplitMix64 random(seeds_[resample]);
-  std::vector<std::uint32_t> counts(rows_);
-  for (std::size_t n = 0; n < resample_rows_; ++n) {
-    ++counts[random.below(static_cast<std::uint32_t>(rows_))];
+  std::vector<std::uint32_t> counts(units_);
+  for (std::size_t n = 0; n < drawn_units_; ++n) {
+    ++counts[random.below(static_cast<std::uint32_t>(units_))];
   }
   std::vector<std::pair<std::uint32_t, std::uint32_t>> drawn;
-  for (std::uint32_t row = 0; row < rows_; ++row) {
-    if (counts[row] > 0) {
-      drawn.emplace_back(row, counts[row]);
+  for (std::uint32_t row = 0; row < unit_of_row_.size(); ++row) {
+    if (const std::uint32_t count = counts[unit_of_row_[row]]; count > 0) {
+      drawn.emplace_back(row, count);
     }
   }
   return drawn;
@@ -53,11 +70,15 @@ std::optional<std::pair<double, double>> Bootstrap::interval(double value,
   };
   const double lower = quantile((1 - kBootstrapConfidence) / 2);
   const double upper = quantile((1 + kBootstrapConfidence) / 2);
-  if (resample_rows_ == rows_) {
-    return std::pair(lower, upper);
+  if (drawn_units_ == units_) {
+    const double rounding = 1e-9 * std::abs(value);
+    if (value < lower - rounding || value > upper + rounding) {
+      return std::nullopt;
+    }
+    return std::pair(std::min(lower, value), std::max(upper, value));
   }
   // Measuring from the median removes the bias that a statistic has on fewer rows.
-  const double scale = std::sqrt(static_cast<double>(resample_rows_) / static_cast<double>(rows_));
+  const double scale = std::sqrt(static_cast<double>(drawn_units_) / static_cast<double>(units_));
   return std::pair(value + scale * (lower - quantile(0.5)),
                    value + scale * (upper - quantile(0.5)));
 }

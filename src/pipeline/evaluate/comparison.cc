@@ -6,9 +6,11 @@
 
 #include <fmt/core.h>
 
+#include "base/checksum.h"
 #include "base/error.h"
 #include "base/formats/text.h"
 #include "model/label_index.h"
+#include "model/row_fingerprint.h"
 #include "protocol/row_warnings.h"
 
 namespace gradmill::pipeline {
@@ -206,7 +208,39 @@ void ComparisonBuilder::add(const std::string& name,
   compared.predictions = predict_range(model, input, 0, data_rows_, run);
   add_warnings(RowWarnings(compared.predictions.view(compared.layout)).appended_to(input.warnings));
   add_warnings(truth.warnings);
+  constexpr double kTrainingShareMin = 0.05;
+  if (const double share = model::training_row_share(signature, input.table);
+      share >= kTrainingShareMin) {
+    add_warnings({{.code = "training_rows",
+                   .message = fmt::format("{} was trained on about {:.0f}% of these rows, so its "
+                                          "metrics are optimistic; evaluate it on other rows",
+                                          name,
+                                          5 * std::round(20 * share))}});
+  }
+  if (!signature.group.empty() && result_.subjects.empty() && options_.resamples > 0) {
+    add_subjects(signature.group, input.table);
+  }
   add_warnings(remove_unpredicted(compared, input.details, result_.rows));
+}
+
+void ComparisonBuilder::add_subjects(const std::string& column, const table::Table& table) {
+  const auto found = std::ranges::find(table.columns, column, &table::Column::name);
+  if (found == table.columns.end()) {
+    add_warnings(
+        {{.code = "missing_groups",
+          .column = column,
+          .message =
+              "the data lacks the group column " + formats::in_quotes(column) +
+              ", so the intervals assume independent rows; add it if a group has several rows"}});
+    return;
+  }
+  result_.subject_column = column;
+  for (std::size_t row = 0; row < table.rows(); ++row) {
+    // A row without a group is a subject of its own.
+    result_.subjects.push_back(found->cells[row].is_missing()
+                                   ? row
+                                   : checksum(formats::trimmed(found->original_text(row))));
+  }
 }
 
 void ComparisonBuilder::add_unknown_classes() {

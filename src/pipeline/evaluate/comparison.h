@@ -35,6 +35,10 @@ struct Comparison {
   std::vector<double> truth;    ///< For every row of the data: its class index, or its targets.
   std::vector<double> weights;  ///< Likewise; empty if the rows are unweighted.
   std::map<std::string, model::Rows> groups;  ///< A partition of `rows`, or empty.
+  /// The column by which a model was validated in groups, if the data has it. The bootstrap draws
+  /// all rows of a subject together.
+  std::string subject_column;
+  std::vector<std::uint64_t> subjects;  ///< For every row of the data, a hash of that column.
   Diagnostics warnings;
 };
 
@@ -65,6 +69,7 @@ class ComparisonBuilder {
                                const PredictionInput& input,
                                const model::Signature& signature);
   void add_warnings(const Diagnostics& warnings);
+  void add_subjects(const std::string& column, const table::Table& table);
   void add_unknown_classes();
 
   EvaluationOptions options_;

@@ -128,7 +128,7 @@ struct VersionComparison {
 
   [[nodiscard]] std::string by_evaluation() const {
     constexpr std::size_t kUnseenRowsMin = 20;
-    ComparisonBuilder builder(EvaluationOptions{});
+    ComparisonBuilder builder(EvaluationOptions{.resamples = 0});
     std::vector<std::set<std::uint32_t>> seen;  // By the candidate, and by the incumbent.
     bool is_checked = true;
     const auto add = [&](const VersionSummary& version) {
@@ -170,6 +170,9 @@ struct VersionComparison {
     }
     const Optimistic optimistic = {.of_candidate = !leave_out(seen.front())};
     result.warnings = both.warnings;
+    std::erase_if(result.warnings, [&](const Diagnostic& warning) {
+      return is_checked && warning.code == "training_rows";
+    });
     std::string rows = fmt::format("{} rows of {}", both.rows.size(), options.validation);
     if (!is_checked) {
       rows += " (not checked for overlap with the training data)";

@@ -280,7 +280,11 @@ ReportJson evaluation_report(const Comparison& comparison,
   const auto bootstrap_of = [&](const model::Rows& rows) {
     const std::size_t draws =
         kBootstrapOutputsMax / row_cost * rows.size() / comparison.rows.size();
-    return Bootstrap(rows.size(), options.resamples, draws, options.seed);
+    std::vector<std::uint64_t> subjects;
+    for (std::size_t n = 0; n < rows.size() && !comparison.subjects.empty(); ++n) {
+      subjects.push_back(comparison.subjects[rows[n]]);
+    }
+    return Bootstrap(rows.size(), options.resamples, draws, options.seed, subjects);
   };
   const Bootstrap bootstrap = bootstrap_of(comparison.rows);
   ReportJson report = {
@@ -297,6 +301,7 @@ ReportJson evaluation_report(const Comparison& comparison,
       {"confidence", kBootstrapConfidence},
       {"resamples", bootstrap.resamples()},
       {"resample_rows", bootstrap.resample_rows()},
+      {"resampled_by", comparison.subject_column},
       {"models", evaluated_models(comparison, comparison.rows, bootstrap, true, run)},
       {"by", options.by},
       {"groups", ReportJson::array()},

@@ -10,6 +10,7 @@
 #include "base/stop.h"
 #include "model/label_index.h"
 #include "model/monitoring/input_counts.h"
+#include "model/row_fingerprint.h"
 #include "pipeline/plan/hidden_subjects.h"
 #include "pipeline/plan/metric_choice.h"
 #include "pipeline/plan/outliers.h"
@@ -137,6 +138,11 @@ void describe_table(Planning& planning, const model::Rows& labelled, TrainingPla
   if (!planning.training.has_all_labelled_rows()) {
     extrapolate_profile(planning, profile);
   }
+  if (!planning.is_head()) {
+    origin.fingerprint = model::row_fingerprint(
+        signature, planning.sample(), labelled, planning.training.extrapolate(labelled.size()));
+  }
+  origin.group = schema.group ? schema.columns[*schema.group].name : "";
   origin.profile = profile.text();
   planning.signature.training = std::move(profile);
   plan.has_sample_weights = schema.weight.has_value();

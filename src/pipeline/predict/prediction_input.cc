@@ -139,9 +139,8 @@ table::ReadOptions input_read_options(const model::Signature& signature,
     for (const auto* const names : {&header.targets, &header.identifiers, &keep}) {
       needed.insert(names->begin(), names->end());
     }
-    if (!header.weight.empty()) {
-      needed.insert(header.weight);
-    }
+    needed.insert({header.weight, signature.group});
+    needed.erase("");
   }
   return reading;
 }

@@ -141,6 +141,7 @@ export function EvaluationResults({ of }: Props) {
   const hint = [
     `On ${number(of.rows)}${of.weighted ? " weighted" : ""} rows${of.data && ` of ${of.data}`}.`,
     of.resamples > 0 && `The ranges are ${100 * of.confidence}% bootstrap intervals.`,
+    of.resamples > 0 && of.resampled_by && `They resample whole groups by “${of.resampled_by}”.`,
     models.some(({ metrics }) => metrics.error?.lower === 0) && "With so few errors, they are too narrow.",
     models.length > 1 && `Differences are from ${models[0].model}; an interval that includes 0 may be due to chance.`,
     of.positive_class != null && `The positive class is “${of.positive_class}”.`,
