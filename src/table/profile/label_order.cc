@@ -4,9 +4,13 @@
 #include <bit>
 #include <cmath>
 #include <map>
+#include <ranges>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
+
+#include <fmt/core.h>
 
 #include "table/profile/row_order.h"
 
@@ -150,7 +154,27 @@ MeanDifferences mean_differences(const std::vector<double>& scores, const RowsBy
   return {mean_square(means.size()), mean_square(1 + means.size() / kLagsMax)};
 }
 
+/// Returns whether nearly all of a label's integers have one length of at least four digits, and
+/// are not rounded like prices.
+bool has_form_of_codes(const ValueCounts& label) {
+  std::map<std::size_t, std::uint64_t> by_length;
+  std::set<char> last_digits;
+  for (const ValueCount& entry : std::span(label.values).first(label.numbers)) {
+    const std::string digits = fmt::format("{:.0f}", entry.value.number());
+    by_length[digits.size()] += entry.value.number() >= 1000 ? 1U : 0U;
+    last_digits.insert(digits.back());
+  }
+  return last_digits.size() >= 4 &&
+         10 * std::ranges::max(by_length | std::views::values) >= 8 * label.numbers;
+}
+
 }  // namespace
+
+bool is_numbered(const ValueCounts& label) {
+  const double first = label.values.front().value.number();
+  return (first == 0 || first == 1) &&
+         label.values[label.numbers - 1].value.number() < 1.25 * static_cast<double>(label.numbers);
+}
 
 bool is_ambiguous_label(const ValueCounts& label) {
   constexpr std::uint64_t kValuesMin = 6;
@@ -168,7 +192,8 @@ bool is_ambiguous_label(const ValueCounts& label) {
       label.values[label.numbers - 1].value.number() - label.values.front().value.number();
   return rows >= 2 * label.numbers &&
          (label.numbers > kNumberedClassesMax || range > 2 * static_cast<double>(label.numbers)) &&
-         (label.numbers <= kPresumedClassesMax || range < static_cast<double>(label.numbers));
+         (label.numbers <= kPresumedClassesMax || range < static_cast<double>(label.numbers) ||
+          has_form_of_codes(label));
 }
 
 LabelOrder test_label_order(const Table& table, const Schema& schema) {
@@ -192,9 +217,14 @@ LabelOrder test_label_order(const Table& table, const Schema& schema) {
   if (sum.overall > 0 && sum.adjacent < kMeaningfulRatioMax * sum.overall) {
     return LabelOrder::kMeaningful;
   }
-  return sum.overall > kArbitraryEffectMin && sum.adjacent > kArbitraryRatioMin * sum.overall
-             ? LabelOrder::kArbitrary
-             : LabelOrder::kUnknown;
+  if (sum.overall > kArbitraryEffectMin) {
+    return sum.adjacent > kArbitraryRatioMin * sum.overall ? LabelOrder::kArbitrary
+                                                           : LabelOrder::kUnknown;
+  }
+  const bool has_text = std::ranges::any_of(schema.columns, [](const ColumnSummary& column) {
+    return column.is_used && needs_embedding(column.type);
+  });
+  return columns.empty() || has_text ? LabelOrder::kUnknown : LabelOrder::kNoEffect;
 }
 
 }  // namespace gradmill::table

@@ -17,11 +17,19 @@ namespace gradmill::table {
 inline constexpr std::uint64_t kPresumedClassesMax = 100;
 
 /// Returns whether a label needs the test: it has 11 to 100 repeated integers, or up to 1000 that
-/// are consecutive. Fewer classes are too often numbered in a natural order, so 6 to 10 values
-/// must be widely spaced, like 10, 20, 40.
+/// are consecutive or have the form of codes. Fewer classes are too often numbered in a natural
+/// order, so 6 to 10 values must be widely spaced, like 10, 20, 40.
 [[nodiscard]] bool is_ambiguous_label(const ValueCounts& label);
 
-enum class LabelOrder { kUnknown, kMeaningful, kArbitrary };
+/// Returns whether a label's integers count from 0 or 1 with few gaps, as encoded classes do.
+[[nodiscard]] bool is_numbered(const ValueCounts& label);
+
+enum class LabelOrder {
+  kUnknown,
+  kMeaningful,
+  kArbitrary,
+  kNoEffect,  ///< No feature tells the values apart, so a classifier could not learn them.
+};
 
 /// Tests the first label column, whose value counts must satisfy is_ambiguous_label(). Uses
 /// up to 64 numeric or categorical inputs and about 10,000 rows, which are chosen by their hashes,

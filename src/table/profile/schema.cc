@@ -209,6 +209,9 @@ class SchemaInference {
     } else if (order == LabelOrder::kArbitrary) {
       schema_.task = Task::kClassification;
       reason = ", because the features do not follow the order of its values";
+    } else if (order == LabelOrder::kNoEffect && !is_numbered(label_counts_)) {
+      schema_.task = Task::kRegression;
+      reason = ", because the features do not separate its values";
     }
     const bool is_quantity = schema_.task == Task::kRegression;
     const std::string& name = schema_.columns[schema_.targets.front()].name;
