@@ -119,8 +119,12 @@ bool may_be_number(std::string_view field) {
   bool has_digit = false;
   char last = 0;
   for (const char byte : field) {
-    if ((byte > '9' && byte <= 'z' && byte != 'e' && byte != 'E') ||
-        (byte == '-' && is_digit(last))) {
+    if (byte > '9' && byte <= 'z' && byte != 'e' && byte != 'E') {
+      // A letter can only be the magnitude of money.
+      return has_digit && std::ranges::any_of(
+                              field, [](unsigned char any) { return any == '$' || any >= 0x80; });
+    }
+    if (byte == '-' && is_digit(last)) {
       return false;
     }
     has_digit = has_digit || is_digit(byte);
@@ -151,6 +155,17 @@ std::optional<double> parse_ambiguous_number(std::string_view field, char decima
 
 }  // namespace
 
+std::string_view magnitude_exponent(std::string_view suffix) {
+  const auto is_one_of = [&](std::initializer_list<std::string_view> names) {
+    return std::ranges::contains(names, suffix);
+  };
+  return is_one_of({"K", "k", "thousand"})              ? "e3"
+         : is_one_of({"M", "m", "MM", "mn", "million"}) ? "e6"
+         : is_one_of({"B", "b", "bn", "Bn", "billion"}) ? "e9"
+         : is_one_of({"T", "tn", "trillion"})           ? "e12"
+                                                        : "";
+}
+
 std::optional<double> parse_formatted_number(std::string_view field, char decimal) {
   if (const std::optional<double> number = parse_ambiguous_number(field, decimal)) {
     return number;
@@ -162,8 +177,12 @@ std::optional<double> parse_formatted_number(std::string_view field, char decima
   const bool is_percentage = field.contains('%');
   const bool is_parenthesized = take_parentheses(field);
   bool is_negative = is_parenthesized || take_minus(field);
+  std::string_view exponent;
   if (take_unit(field)) {
     is_negative = is_negative || take_minus(field) || take_parentheses(field);
+    const std::size_t digits = field.find_last_of("0123456789") + 1;
+    exponent = is_percentage ? "" : magnitude_exponent(formats::trimmed(field.substr(digits)));
+    field = exponent.empty() ? field : field.substr(0, digits);
   } else if (is_parenthesized && !field.contains('.')) {
     return std::nullopt;  // (1) is more likely a footnote, and (1,5) an interval.
   }
@@ -173,7 +192,7 @@ std::optional<double> parse_formatted_number(std::string_view field, char decima
   }
   // Unlike a division, an exponent gives 12.3% exactly the value of 0.123.
   const bool divides = is_percentage && plain->find_first_of("eE") != std::string::npos;
-  plain->append(is_percentage && !divides ? "e-2" : "");
+  plain->append(is_percentage && !divides ? "e-2" : exponent);
   double value = 0;
   switch (formats::parse_number(*plain, value)) {
     case formats::NumberParseError::kNone:

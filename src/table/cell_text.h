@@ -15,6 +15,9 @@ namespace gradmill::table {
 inline constexpr auto kNumberSigns =
     std::to_array<std::string_view>({"%", "$", "\u20AC", "\u00A3", "\u00A5", "\u20B9"});
 
+/// Returns the exponent that a suffix of money stands for, such as "e6" for the M of $1.2M, or "".
+[[nodiscard]] std::string_view magnitude_exponent(std::string_view suffix);
+
 /// Parses `field` as a number with the decimal separator `decimal`. Accepts thousands separators
 /// (1,234.5) and currency and percent signs ($5 is 5, 12% is 0.12). Returns nullopt if the
 /// field is not a number, and infinity if it is outside the range of double.

@@ -69,11 +69,15 @@ bool is_same_unit(std::string_view a, std::string_view b) {
 
 char parse_quantities(Column& column, const Unit& unit) {
   std::vector<std::string_view> numbers(column.texts.size());
+  std::vector<std::string_view> suffixes(numbers.size(), unit.symbol == "%" ? "%" : "");
   std::ptrdiff_t comma_lead = 0;
   std::ptrdiff_t ambiguous = 0;
   for (std::uint32_t n = 0; n < numbers.size(); ++n) {
     const std::optional<Quantity> parts = split_quantity(column.texts.prefix(n));
-    if (parts && is_same_unit(parts->symbol, unit.symbol)) {
+    if (parts && unit.symbol == kMagnitudeUnit) {
+      suffixes[n] = magnitude_exponent(parts->symbol);
+    }
+    if (parts && (is_same_unit(parts->symbol, unit.symbol) || suffixes[n].starts_with('e'))) {
       numbers[n] = parts->number;
       const Vote vote = vote_of(parts->number);
       comma_lead += vote == Vote::kComma ? 1 : vote == Vote::kPoint ? -1 : 0;
@@ -87,7 +91,7 @@ char parse_quantities(Column& column, const Unit& unit) {
   std::vector<Cell> parsed(numbers.size());
   for (std::uint32_t n = 0; n < numbers.size(); ++n) {
     const std::optional<double> value =
-        parse_formatted_number(std::string(numbers[n]) + (unit.symbol == "%" ? "%" : ""), decimal);
+        parse_formatted_number(std::string(numbers[n]).append(suffixes[n]), decimal);
     parsed[n] = value && std::isfinite(*value) ? Cell::of_number(*value) : Cell::of_text(n);
   }
   column.reinterpret(

@@ -17,6 +17,9 @@ struct Unit {
   friend bool operator==(const Unit&, const Unit&) = default;
 };
 
+/// The Unit::symbol of plain numbers that are abbreviated, such as 950, 12K and 1.2M.
+inline constexpr std::string_view kMagnitudeUnit = "K/M/B";
+
 /// The parts of a text such as "1.5 kg", "12%" or "USD 20".
 struct Quantity {
   std::string_view number;

@@ -170,6 +170,17 @@ std::optional<std::string> find_unit(const Column& column,
       }
     }
   }
+  // One letter alone may be a unit, such as kelvin, and a few values may be sizes, such as 4K.
+  const auto is_magnitude = [](const auto& entry) {
+    return entry.first.size() == 1 && std::string_view("KkMB").contains(entry.first);
+  };
+  if (std::ranges::all_of(values_by_unit, is_magnitude) &&
+      counts.values.size() - counts.numbers - words >= kWarnedValuesMin &&
+      values_by_unit.size() + (counts.numbers >= kValuesMin ? 1 : 0) > 1 &&
+      (values_by_unit.contains("K") || values_by_unit.contains("k") ||
+       values_by_unit.contains("M"))) {
+    return std::string(kMagnitudeUnit);
+  }
   const auto most =
       std::ranges::max_element(values_by_unit, {}, [](const auto& entry) { return entry.second; });
   if (most == values_by_unit.end() || most->second < kValuesMin || most->second < counts.numbers) {
