@@ -103,7 +103,7 @@ table::FileTable read_text_range(const FileRange& range,
     table::remove_header(rows);
   }
   if (!text.names.empty()) {
-    table::set_names(rows, text.names, file.name);
+    table::set_names(rows, text.names);
   }
   for (; rows.columns.size() > text.columns; rows.columns.pop_back()) {
     const table::Cells& cells = rows.columns.back().cells;

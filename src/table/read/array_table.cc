@@ -177,7 +177,7 @@ class NpzReader {
       }
       table.columns.push_back(std::move(array.front()));
     }
-    set_names(table, names_, file_);
+    set_names(table, names_);
     return table;
   }
 

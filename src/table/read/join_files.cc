@@ -30,7 +30,7 @@ void append_replaced(Cells& to, const Cells& cells, const std::vector<Cell>& rep
 
 void take_header(FileTable& file) {
   file.empty_rows = 0;
-  set_names(file.table, file.first_row, file.name);
+  set_names(file.table, file.first_row);
   remove_header(file.table);
 }
 
@@ -207,7 +207,7 @@ Table join_files(std::vector<FileTable> files, const ReadOptions& options) {
     }
     if (!file.comment_names.empty() && !file.table.has_header &&
         !first_row_is_header(file.table, file.first_row, expected)) {
-      set_names(file.table, file.comment_names, file.name);
+      set_names(file.table, file.comment_names);
       file.first_row.clear();
     }
     if (options.format.has_header.value_or(false) && !file.first_row.empty() &&

@@ -215,19 +215,31 @@ std::vector<Column> numbered_columns(std::size_t count, const std::string& file)
   return columns;
 }
 
-void set_names(Table& table, const Fields& names, const std::string& file) {
+void set_names(Table& table, const Fields& names) {
   std::set<std::string> taken;
   for (const std::string& name : names) {
-    if (!name.empty() && !taken.insert(to_utf8(name)).second) {
-      throw invalid_input(file + ": duplicate column name " + formats::in_quotes(to_utf8(name)));
-    }
+    taken.insert(to_utf8(name));
   }
+  std::map<std::string, std::size_t> repeats;
+  bool is_reported = false;
   for (std::size_t n = 0; n < names.size(); ++n) {
     std::string name = to_utf8(names[n]);
     if (name.empty()) {
       name = n == 0 ? "row" : std::to_string(n + 1);
       while (taken.contains(name)) {
         name += '_';
+      }
+    } else if (const auto [entry, is_first] = repeats.try_emplace(name); !is_first) {
+      do {
+        name = fmt::format("{}.{}", entry->first, ++entry->second);
+      } while (!taken.insert(name).second);
+      if (!std::exchange(is_reported, true)) {
+        table.notes.push_back({.code = "repeated_column_name",
+                               .column = name,
+                               .message = fmt::format(
+                                   "repeated column names are numbered: the second {} is called {}",
+                                   formats::in_quotes(entry->first),
+                                   formats::in_quotes(name))});
       }
     }
     table.columns[n].name = std::move(name);

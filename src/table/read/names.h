@@ -19,9 +19,9 @@ namespace gradmill::table {
 [[nodiscard]] std::vector<Column> numbered_columns(std::size_t count, const std::string& file);
 
 /// Sets the table's column names. An unnamed first column is called "row", because pandas and R
-/// write their row index that way; other unnamed columns use their 1-based position. Throws
-/// Error(kInvalidInput), naming `file`, on duplicate names.
-void set_names(Table& table, const Fields& names, const std::string& file);
+/// write their row index that way; other unnamed columns use their 1-based position. As in pandas,
+/// the repeats of a name get the suffixes .1, .2 and so on. A note reports the first.
+void set_names(Table& table, const Fields& names);
 
 /// The strength of the evidence that a table's first row is a header.
 enum class HeaderEvidence {

@@ -198,7 +198,7 @@ class TextReader {
     const bool ends_empty =
         std::all_of(rows.begin(), rows.end(), [](const auto& row) { return row.back().empty(); });
     first.emplace(ends_empty ? first.end() : first.begin());
-    set_names(file_.table, first, file_.name);
+    set_names(file_.table, first);
 
     file_.empty_rows = 0;
     if (raw_ != nullptr) {

@@ -90,7 +90,7 @@ class ArrowTableBuilder {
     for (Column& column : table_.columns) {
       column.has_string_type = chunk.integer() == kArrowString;
     }
-    set_names(table_, names, input_.name());
+    set_names(table_, names);
   }
 
   void add_rows(ArrowChunk chunk) {

@@ -90,7 +90,7 @@ class JsonLinesReader {
                                                      bad_rows_ == 1 ? "row" : "rows",
                                                      first_problem_)});
     }
-    set_names(table_, names_, input_.name());
+    set_names(table_, names_);
     return std::move(table_);
   }
 
