@@ -29,8 +29,9 @@ struct Column {
   Cells cells;     ///< The column's values, one per row.
   TextPool texts;  ///< The strings that text cells refer to. May contain unused strings.
   Spellings spellings{};
-  /// Whether a Parquet or Arrow file declares strings. This affects only the output of predictions.
-  bool has_string_type = false;
+  /// The type that a Parquet or Arrow file declares, or empty. Only the worker process interprets
+  /// it, when it writes the column beside predictions.
+  std::string arrow_type{};
   /// Set if the column is a part of a larger one; see set_origins().
   std::shared_ptr<const RowOrigins> origins{};
 

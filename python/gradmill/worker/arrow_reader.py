@@ -1,8 +1,7 @@
 """Reads Parquet and Arrow IPC files for src/table/read/formats/arrow_table.cc.
 
-The first chunk holds the column names as a string list, and then each column's kind: 1 if it is
-nested, 2 if it has a string type, and otherwise 0. The values of a nested column are
-all missing.
+The first chunk holds two string lists: the column names, and their types. A type is "nested", or
+else the result of `arrow_types.type_text`. The values of a nested column are all missing.
 
 Each later chunk holds a row count and then every column: either 0 and one float64 per row (NaN if
 missing), or 1, a string list and one index per row. A string list is its length n, n + 1 offsets
@@ -22,11 +21,11 @@ import pyarrow.compute as pc
 import pyarrow.parquet as pq
 
 from gradmill._errors import blame_input
+from gradmill.worker.arrow_types import TICKS_PER_SECOND, type_text
 
 _BATCH_ROWS = 1 << 15
 _BATCH_CELLS = 1 << 22
 _CHUNK_BYTES = 64 << 20
-_TICKS_PER_SECOND = {"s": 1.0, "ms": 1e3, "us": 1e6, "ns": 1e9}
 _integer = struct.Struct("=I").pack
 
 
@@ -36,7 +35,9 @@ def chunks(file: BinaryIO, wanted: range | None = None) -> Iterator[bytes]:
         schema, batches = _open(file, wanted)
         positions = _column_order(schema)
         names = _string_list(pa.array([schema[n].name for n in positions], pa.string()))
-        yield b"".join([*names, *(_integer(_column_kind(schema[n])) for n in positions)])
+        fields = [schema[n] for n in positions]
+        kinds = ["nested" if _is_nested(field) else type_text(field.type) for field in fields]
+        yield b"".join([*names, *_string_list(pa.array(kinds, pa.string()))])
         rows = _batch_rows(schema)
         for stored in batches:
             batch = _without_nested_values(stored, schema)
@@ -96,13 +97,6 @@ def _is_nested(field: pa.Field) -> bool:
     return bool(pa.types.is_nested(getattr(field.type, "storage_type", field.type)))
 
 
-def _column_kind(field: pa.Field) -> int:
-    if _is_nested(field):
-        return 1
-    values = field.type.value_type if pa.types.is_dictionary(field.type) else field.type
-    return 2 if values in (pa.string(), pa.large_string(), pa.string_view()) else 0
-
-
 def _without_nested_values(batch: pa.RecordBatch, schema: pa.Schema) -> pa.RecordBatch:
     """Put nulls in the place of each nested column of `schema`, which `batch` may lack."""
     if not any(map(_is_nested, schema)):
@@ -145,7 +139,7 @@ def _numbers_or_text(column: pa.Array) -> pa.Array:
         return pc.if_else(column, "True", "False")
     elif pa.types.is_duration(kind):
         ticks = column.view(pa.int64()).cast(pa.float64(), safe=False)
-        return pc.divide(ticks, _TICKS_PER_SECOND[kind.unit])
+        return pc.divide(ticks, TICKS_PER_SECOND[kind.unit])
     elif pa.types.is_timestamp(kind):
         utc = column.view(pa.timestamp(kind.unit))
         with suppress(pa.ArrowInvalid):

@@ -8,6 +8,8 @@ import pyarrow as pa
 import pyarrow.csv as csv
 import pyarrow.parquet as pq
 
+from gradmill.worker.arrow_types import from_text, parse_type
+
 _BLOCK_BYTES = 32 << 20  # Each block of CSV becomes a row group.
 
 
@@ -30,13 +32,14 @@ class _Sink(io.RawIOBase):
 
 
 def chunks(file: BinaryIO, names: list[str], types: list[str]) -> Iterator[bytes]:
-    """Yield the Parquet file, and close `file`. `types` are Arrow's names."""
+    """Yield the Parquet file, and close `file`. `types` are for `parse_type`."""
     with file:
-        schema = pa.schema(zip(names, types, strict=True))
+        schema = pa.schema(zip(names, map(parse_type, types), strict=True))
         sink = _Sink()
         with pq.ParquetWriter(sink, schema, write_page_checksum=True) as writer:
             for batch in _batches(file, names):
-                writer.write_batch(batch.cast(schema))
+                columns = list(map(from_text, batch.columns, schema.types, strict=True))
+                writer.write_batch(pa.record_batch(columns, schema=schema))
                 yield sink.drain()
         yield sink.drain()
 

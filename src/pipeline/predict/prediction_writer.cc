@@ -25,10 +25,10 @@ bool has_inferred_type(const OutputColumn& column) {
 }
 
 table::ParquetColumn parquet_column(const OutputColumn& column, const RowDetails& details) {
-  const bool is_string =
-      column.kind == OutputColumn::Kind::kInput && details.has_string_type(column.index);
-  if (has_inferred_type(column) && !is_string) {
-    return {column.name};
+  if (has_inferred_type(column)) {
+    return {.name = column.name,
+            .arrow_type =
+                column.kind == OutputColumn::Kind::kInput ? details.arrow_type(column.index) : ""};
   }
   return {column.name, column.needs_prediction() ? table::ParquetColumn::kNumber : 0};
 }

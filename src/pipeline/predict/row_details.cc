@@ -13,7 +13,11 @@ RowDetails::RowDetails(SharedBytes bytes, std::size_t rows)
   }
   const std::size_t expected = (rows + 1) * (columns_ + 1);
   if (columns_ > 0 && records_.size() == expected + 1) {
-    types_ = records_.back().bytes;
+    const std::string_view types = records_.back().bytes;
+    for (std::size_t first = 0, end = 0; (end = types.find(',', first)) != types.npos;
+         first = end + 1) {
+      types_.push_back(types.substr(first, end - first));
+    }
     records_.pop_back();
   }
   if (records_.size() != expected) {
@@ -29,7 +33,7 @@ RowDetails RowDetails::of(const table::Table& table, std::span<const table::Colu
   std::string types;
   for (const table::Column& column : columns) {
     batch.add({.bytes = column.name});
-    types += column.has_string_type ? 's' : '-';
+    types += column.arrow_type + ',';
   }
   batch.add({});
   auto bad = table.bad_rows.begin();
@@ -40,7 +44,7 @@ RowDetails RowDetails::of(const table::Table& table, std::span<const table::Colu
     const bool is_bad = bad != table.bad_rows.end() && bad->row == row;
     batch.add(is_bad ? ItemView{.bytes = (bad++)->message} : ItemView());
   }
-  if (types.contains('s')) {
+  if (types.size() > columns.size()) {
     batch.add({.bytes = types});
   }
   return {share_bytes(std::move(batch.records)), table.rows()};
@@ -50,8 +54,8 @@ std::string RowDetails::name(std::size_t column) const {
   return std::string(records_.at(column).bytes);
 }
 
-bool RowDetails::has_string_type(std::size_t column) const {
-  return column < types_.size() && types_[column] == 's';
+std::string RowDetails::arrow_type(std::size_t column) const {
+  return std::string(column < types_.size() ? types_[column] : "");
 }
 
 std::string RowDetails::field(std::size_t row, std::size_t column) const {

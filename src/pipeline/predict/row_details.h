@@ -17,7 +17,7 @@ namespace gradmill::pipeline {
 ///
 /// A prediction job stores bytes(), so that its output does not need the input file. They are item
 /// records: the column names and an empty record, then the fields and the error of each row.
-/// If a column has a string type, a last record has a letter per column, which is 's' for those.
+/// If a column has a declared type, a last record has the type of each column, followed by a comma.
 class RowDetails {
  public:
   /// Describes any number of rows that have neither fields nor errors.
@@ -32,16 +32,16 @@ class RowDetails {
   [[nodiscard]] const SharedBytes& bytes() const { return bytes_; }
   [[nodiscard]] std::size_t columns() const { return columns_; }
   [[nodiscard]] std::string name(std::size_t column) const;
-  /// See table::Column::has_string_type.
-  [[nodiscard]] bool has_string_type(std::size_t column) const;
+  /// See table::Column::arrow_type.
+  [[nodiscard]] std::string arrow_type(std::size_t column) const;
   [[nodiscard]] std::string field(std::size_t row, std::size_t column) const;
   /// Returns why `row` has no prediction: its input error, or else the text of `reported`.
   [[nodiscard]] std::string error(std::size_t row, RowError reported) const;
 
  private:
   SharedBytes bytes_;
-  std::vector<ItemView> records_;  // Row-major [1 + rows, columns + 1].
-  std::string_view types_;         // The last record, or empty.
+  std::vector<ItemView> records_;        // Row-major [1 + rows, columns + 1].
+  std::vector<std::string_view> types_;  // Of the columns, or empty.
   std::size_t columns_ = 0;
 };
 

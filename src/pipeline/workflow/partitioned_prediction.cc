@@ -84,7 +84,10 @@ struct PredictedRows {
     const std::vector<std::size_t> positions = positions_by_name(next.columns, columns);
     for (std::size_t k = 0; k < positions.size(); ++k) {
       if (positions[k] < known) {
-        columns[positions[k]].types &= next.columns[k].types;
+        table::ParquetColumn& column = columns[positions[k]];
+        column.types &= next.columns[k].types;
+        column.arrow_type =
+            column.arrow_type == next.columns[k].arrow_type ? column.arrow_type : "";
       } else {
         columns.push_back(next.columns[k]);
       }

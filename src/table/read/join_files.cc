@@ -131,7 +131,9 @@ void append_rows(Table& table, std::span<FileTable> files) {
     Column& column = table.columns[n];
     for (FileTable& file : files) {
       const Column part = std::move(file.table.columns[n]);
-      column.has_string_type = column.has_string_type || part.has_string_type;
+      if (&file == &files.front() || column.arrow_type != part.arrow_type) {
+        column.arrow_type = &file == &files.front() ? part.arrow_type : "";
+      }
       column.spellings.append(part.spellings,
                               [&](std::size_t row) { return column.cells.size() + row; });
       std::vector<Cell> texts;

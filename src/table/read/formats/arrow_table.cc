@@ -14,9 +14,8 @@
 namespace gradmill::table {
 namespace {
 
-// The kinds of column in the first chunk.
-constexpr std::size_t kArrowNested = 1;
-constexpr std::size_t kArrowString = 2;
+/// The type of a nested column in the first chunk.
+constexpr std::string_view kArrowNested = "nested";
 
 void require_valid_chunk(bool is_valid) {
   if (!is_valid) {
@@ -61,9 +60,11 @@ class ArrowChunk {
 /// The worker sends nested columns as missing values, which is acceptable only if they are unused.
 void check_nested_columns(ArrowChunk chunk, const ReadOptions& options, const std::string& file) {
   const std::vector<std::string_view> names = chunk.strings();
+  const std::vector<std::string_view> types = chunk.strings();
+  require_valid_chunk(types.size() == names.size());
   for (std::size_t n = 0; n < names.size(); ++n) {
     const std::string name(names[n]);
-    if (chunk.integer() == kArrowNested && options.needs_column(name, n)) {
+    if (types[n] == kArrowNested && options.needs_column(name, n)) {
       throw invalid_input(
           Diagnostic{.code = "nested_column",
                      .column = name,
@@ -87,8 +88,9 @@ class ArrowTableBuilder {
     }
     table_.columns = numbered_columns(views.size(), input_.name());
     const Fields names(views.begin(), views.end());
-    for (Column& column : table_.columns) {
-      column.has_string_type = chunk.integer() == kArrowString;
+    const std::vector<std::string_view> types = chunk.strings();
+    for (std::size_t n = 0; n < views.size(); ++n) {
+      table_.columns[n].arrow_type = types.at(n) == kArrowNested ? "" : types[n];
     }
     set_names(table_, names);
   }

@@ -75,10 +75,11 @@ void ParquetWriter::finish(const std::vector<ParquetColumn>& columns,
   nlohmann::json request = {{"op", "write_parquet"}};
   for (const ParquetColumn& column : columns) {
     request["names"].push_back(to_utf8(column.name));
-    request["types"].push_back((column.types & ParquetColumn::kInteger) != 0  ? "int64"
-                               : (column.types & ParquetColumn::kNumber) != 0 ? "double"
-                               : column.types != 0                            ? "bool"
-                                                                              : "string");
+    request["types"].push_back(!column.arrow_type.empty() ? to_utf8(column.arrow_type)
+                               : (column.types & ParquetColumn::kInteger) != 0 ? "int64"
+                               : (column.types & ParquetColumn::kNumber) != 0  ? "double"
+                               : column.types != 0                             ? "bool"
+                                                                               : "string");
   }
   worker_->start(request, rows_.descriptor());
   while (const std::optional<std::string> chunk = worker_->next()) {

@@ -20,7 +20,7 @@ class TableWorker;
 /// Throws Error(kInvalidInput), with the install command, if the 'parquet' extra is missing.
 void check_parquet_support();
 
-/// An output column. It gets the first of its `types`, or is text if it has none.
+/// An output column. It gets its `arrow_type`, or else the first of its `types`, or else is text.
 struct ParquetColumn {
   static constexpr unsigned kInteger = 1;
   static constexpr unsigned kNumber = 2;  ///< 64-bit floating point.
@@ -28,13 +28,14 @@ struct ParquetColumn {
 
   std::string name;
   unsigned types = kInteger | kNumber | kBoolean;
+  std::string arrow_type{};  ///< See Column::arrow_type.
 
   /// Removes the types that would lose something of `field`, as all would of 007 or 12E3.
   void admit(std::string_view field);
 };
 
 auto as_tuple(MaybeConst<ParquetColumn> auto& column) {
-  return std::tie(column.name, column.types);
+  return std::tie(column.name, column.types, column.arrow_type);
 }
 
 /// Collects rows in a temporary file and converts them at the end. Not thread-safe.
