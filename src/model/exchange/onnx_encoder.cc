@@ -5,7 +5,9 @@
 #include <algorithm>
 #include <cmath>
 #include <limits>
+#include <map>
 #include <numeric>
+#include <ranges>
 
 #include "ml/parameter_bytes.h"
 #include "model/exchange/onnx_file.h"
@@ -107,8 +109,9 @@ class FeatureNodes {
 
   /// Adds the nodes for all columns passed to plan_number(). `numbers` is double [N, columns].
   void add_numbers(const std::string& numbers) {
-    // Only NaN differs from itself; older runtimes have no IsNaN for doubles.
-    const std::string known = graph_.node("Equal", "known", {numbers, numbers});
+    // Infinity is missing too. Older runtimes have no IsNaN and no IsInf for doubles.
+    const std::string known =
+        with("Less", "known", graph_.node("Abs", "magnitudes", {numbers}), HUGE_VAL);
     const std::string filled =
         graph_.node("Where", "filled", {known, numbers, graph_.list("medians", medians_)});
     if (!linear_.indices.empty()) {
@@ -155,7 +158,7 @@ class FeatureNodes {
       std::iota(ids.begin(), ids.end(), 1.0F);
       const float other = input.has_others ? static_cast<float>(values.size() + 1) : 0;
       keep(values.empty() ? graph_.look_up(categories, {""}, {other}, other)
-                          : graph_.look_up(categories, values, ids, other),
+                          : look_up_padded(categories, values, ids, other),
            {position});
       return;
     }
@@ -167,7 +170,7 @@ class FeatureNodes {
     if (values.empty()) {
       keep(graph_.look_up(categories, {""}, {1}, 1), indices);  // Every category maps to "other".
     } else if (indices.size() < values.size()) {
-      keep(graph_.look_up(categories, values, {-1, 1}, 0), indices);
+      keep(look_up_padded(categories, values, {-1, 1}, 0), indices);
     } else {
       std::vector<float> codes(indices.size());
       std::iota(codes.begin(), codes.end(), 0.0F);
@@ -175,7 +178,7 @@ class FeatureNodes {
           graph_.tensor(categories + ".codes", {std::ssize(codes)}, ml::bytes_from<float>(codes));
       codes.resize(values.size());
       const std::string code =
-          graph_.look_up(categories, values, codes, static_cast<float>(values.size()));
+          look_up_padded(categories, values, codes, static_cast<float>(values.size()));
       keep(graph_.node("Equal", categories + ".one_hot", {code, all}), indices);
     }
   }
@@ -198,6 +201,31 @@ class FeatureNodes {
     std::int64_t source = 0;
     std::size_t position = 0;
   };
+
+  /// Like OnnxGraph::look_up(), but also finds the keys with spaces around them, as onnx_file.h
+  /// describes. Opset 13 cannot trim a string.
+  std::string look_up_padded(const std::string& categories,
+                             const std::vector<std::string>& keys,
+                             const std::vector<float>& values,
+                             float other) {
+    constexpr std::size_t kFurtherKeysMax = 1024;
+    const std::size_t trailing_max = std::min<std::size_t>(64, kFurtherKeysMax / keys.size());
+    std::vector<std::pair<std::size_t, std::size_t>> paddings = {{0, 0}, {1, 0}, {0, 1}, {1, 1}};
+    for (std::size_t spaces = 2; spaces <= trailing_max; ++spaces) {
+      paddings.emplace_back(0, spaces);
+      paddings.emplace_back(spaces, 0);
+    }
+    std::map<std::string, float> padded;
+    for (const auto& [before, after] : paddings) {
+      for (std::size_t n = 0; n < keys.size(); ++n) {
+        padded.try_emplace(std::string(before, ' ') + keys[n] + std::string(after, ' '), values[n]);
+      }
+    }
+    return graph_.look_up(categories,
+                          std::ranges::to<std::vector>(std::views::keys(padded)),
+                          std::ranges::to<std::vector>(std::views::values(padded)),
+                          other);
+  }
 
   /// Adds the id of a number's exact value or of a date's day, which is 0 if it is unknown.
   void add_code(const CodedColumn& column, const std::string& filled, const std::string& known) {

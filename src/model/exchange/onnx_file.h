@@ -7,8 +7,9 @@
 //
 // A purely numeric model has one input, "features" [N, used columns]. A model with categories or
 // dates has one [N, 1] input per column, named after the column; an underscore is appended if that
-// name belongs to an output. Categories are strings and dates are Unix times in seconds. NaN and ""
-// denote missing values.
+// name belongs to an output. Categories are strings and dates are Unix times in seconds. NaN,
+// infinity and "" denote missing values. A category may have a space on either side or both. If its
+// column has at most 16 categories, it may have up to 64 spaces on one side, and else fewer.
 //
 // Numeric inputs are float, except that an input is double if any of its columns:
 // - holds dates, or codes whose magnitude exceeds 2^24;
