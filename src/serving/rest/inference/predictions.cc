@@ -288,16 +288,51 @@ http::Response predict_rows(Call& call) {
   return predict_body(call, reference, std::move(body));
 }
 
-/// Returns the rows of one record, of an array of records, or of {"rows": [...]}.
-nlohmann::json records_in(nlohmann::json body) {
+/// Converts MLflow's {"columns": [...], "data": [[...], ...]}. Without names, the rows stay arrays.
+nlohmann::json records_of_split(const Call& call, nlohmann::json split) {
+  const nlohmann::json names = split.value("columns", nlohmann::json::array());
+  nlohmann::json rows = std::move(split["data"]);
+  require_input(names.is_array() && rows.is_array(),
+                "'dataframe_split' needs the arrays 'columns' and 'data'");
+  if (names.empty() ||
+      !std::ranges::all_of(names, [](const nlohmann::json& name) { return name.is_string(); })) {
+    return rows;
+  }
+  const std::uint64_t name_bytes =
+      names.dump().size() * rows.size();  // Each record repeats the names.
+  if (name_bytes > 4 * kRowsBytesMax) {
+    throw http::HttpError(413, "'dataframe_split' has too many values; send fewer rows");
+  }
+  call.exchange.reserve_memory(kParsedFactor * name_bytes);
+  for (std::size_t n = 0; n < rows.size(); ++n) {
+    require_input(
+        rows[n].is_array() && rows[n].size() == names.size(),
+        fmt::format("row {} must have a value for each of the {} columns", n + 1, names.size()));
+    nlohmann::json record = nlohmann::json::object();
+    for (std::size_t k = 0; k < names.size(); ++k) {
+      record[names[k].get<std::string>()] = std::move(rows[n][k]);
+    }
+    rows[n] = std::move(record);
+  }
+  return rows;
+}
+
+/// Returns the rows of one record, of an array of records, of {"rows": [...]}, or of MLflow's
+/// forms.
+nlohmann::json records_in(const Call& call, nlohmann::json body) {
   if (body.is_array()) {
     return body;
   }
-  if (const auto rows = body.find("rows"); rows != body.end() && rows->is_array()) {
-    if (body.size() > 1) {
-      throw invalid_input("'rows' must be the only field; options belong in the query string");
+  for (const char* const name : {"rows", "instances", "dataframe_records", "dataframe_split"}) {
+    if (const auto rows = body.find(name); rows != body.end() && rows->is_structured()) {
+      if (body.size() > 1) {
+        throw invalid_input(
+            fmt::format("'{}' must be the only field; options belong in the query string", name));
+      }
+      return rows->is_object() && rows.key() == "dataframe_split"
+                 ? records_of_split(call, std::move(*rows))
+                 : std::move(*rows);
     }
-    return std::move(*rows);
   }
   nlohmann::json rows = nlohmann::json::array();
   rows.push_back(std::move(body));
@@ -308,7 +343,7 @@ http::Response predict_with(Call& call, const std::string& name) {
   wire::PredictionOptions options;
   PredictionBody body = read_prediction_body(call, options);
   if (body.type == kJson) {
-    body.rows = records_in(parse_object_or_array(body.bytes));
+    body.rows = records_in(call, parse_object_or_array(body.bytes));
   }
   return predict_body(call, name, std::move(body));
 }
