@@ -110,6 +110,9 @@ class Model {
   /// Returns the combinations of columns whose target statistics the model uses, such as
   /// "origin × destination × departure (hour)".
   [[nodiscard]] std::vector<std::string> crosses() const;
+  /// Returns the permutation importance that training measured on a sample of rows, for each of
+  /// input_names(). Returns nothing for a model with a backbone, or with more than 200 features.
+  [[nodiscard]] std::vector<double> importances() const;
   /// Returns the warnings about the training data, such as suspected target leakage.
   [[nodiscard]] std::vector<Diagnostic> warnings() const;
   /// Returns the SHA-256 of the trained weights, in hexadecimal.

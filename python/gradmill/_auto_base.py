@@ -4,7 +4,7 @@ import os
 import sys
 import warnings
 from abc import ABC, abstractmethod
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from numbers import Integral
 from typing import Any, ClassVar, Self
@@ -76,8 +76,8 @@ class AutoEstimator(BaseEstimator, ABC):
         Parameters
         ----------
         X : array-like or table of shape (n_samples, n_features)
-            A NumPy array, a pandas or Polars frame, a list of dicts, or any table with
-            `__arrow_c_stream__`.
+            A NumPy array, a sparse matrix, a pandas or Polars frame, a list of dicts, or any table
+            with `__arrow_c_stream__`.
             It may contain numbers, strings, dates and missing values.
             It may also be a list of texts, or the path of a table that need not fit in memory: a
             file, a directory, an ``s3://`` or ``https://`` URL, or a cluster's ``store:NAME``.
@@ -189,6 +189,20 @@ class AutoEstimator(BaseEstimator, ABC):
         warn_all(result.warnings, stacklevel=stacklevel)
         return self
 
+    @property
+    def feature_importances_(self) -> NDArray[np.float64]:
+        """The permutation importance of each column, scaled to a sum of 1.
+
+        Training measures it on a sample of its rows. A model with more than 200 features, or with a
+        backbone, lacks this attribute; `permutation_importance` works for every model.
+        """
+        losses = np.maximum(self._fitted_model().importances, 0.0)
+        if losses.size == 0:
+            raise AttributeError(
+                "this model has no feature_importances_; call permutation_importance instead"
+            )
+        return np.asarray(losses / (losses.sum() or 1))
+
     def permutation_importance(
         self,
         X: Any,
@@ -290,6 +304,7 @@ class AutoEstimator(BaseEstimator, ABC):
     def __sklearn_tags__(self) -> Tags:
         tags = super().__sklearn_tags__()
         tags.input_tags.allow_nan = True
+        tags.input_tags.sparse = True
         return tags
 
     @abstractmethod
@@ -324,6 +339,12 @@ class AutoEstimator(BaseEstimator, ABC):
         for name in ("group_column", "time_column"):
             if parameters.get(name) is not None:
                 [parameters[name]] = _select_columns([parameters[name]], table)
+        if isinstance(monotone := parameters["monotone"], Mapping):
+            directions = {1: "increasing", -1: "decreasing"}
+            parameters["monotone"] = {
+                _select_columns([column], table)[0]: directions.get(direction, direction)
+                for column, direction in monotone.items()
+            }
         values = option_values(parameters)
         is_one_column = table is not None and table.shape[1] == 1
         is_one_text = is_text_list or (self.backbone is not None and is_one_column)

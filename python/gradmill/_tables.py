@@ -9,6 +9,7 @@ from typing import Any
 import nanoarrow
 import numpy as np
 from numpy.typing import NDArray
+from scipy import sparse
 from sklearn.utils import check_array
 
 from gradmill import _core
@@ -38,13 +39,15 @@ class Table:
 
     @staticmethod
     def read(X: Any) -> Table:
-        """Wrap two-dimensional data. Raise ValueError if it is empty, TypeError if it is sparse."""
+        """Wrap two-dimensional data. Raise ValueError if it is empty."""
         pandas = sys.modules.get("pandas")
         if pandas is not None and isinstance(X, pandas.DataFrame):
             table = _read_pandas(X)  # Its Arrow stream needs pyarrow, and includes the index.
         elif hasattr(X, "__arrow_c_stream__") and len(getattr(X, "shape", ())) != 1:
             table = _read_arrow(X)
-        elif type(X) is dict:  # A sparse DOK matrix is a subclass.
+        elif sparse.issparse(X):
+            table = _read_sparse(X)
+        elif isinstance(X, dict):
             raise TypeError("X is a dict; pass a list with one dict per row, or a data frame")
         elif isinstance(X, Sequence) and len(X) > 0 and isinstance(X[0], Mapping):
             table = _read_records(X)
@@ -77,6 +80,13 @@ class Table:
                         raise
                     add_column(data, name, np.full(self.shape[0], np.nan))
         return data
+
+
+def _read_sparse(X: Any) -> Table:
+    """Expand one column at a time. An absent entry is zero, as in scikit-learn."""
+    matrix = check_array(X, accept_sparse="csc", ensure_all_finite=False, input_name="X")
+    columns = (matrix[:, n : n + 1].toarray().ravel() for n in range(matrix.shape[1]))
+    return Table(matrix.shape, columns)
 
 
 def _read_records(records: Sequence[Any]) -> Table:

@@ -13,6 +13,7 @@
 #include "base/processors.h"
 #include "model/evaluation/difficulty.h"
 #include "model/evaluation/leaderboard.h"
+#include "model/evaluation/plots.h"
 #include "model/evaluation/prediction_intervals.h"
 #include "model/evaluation/trained_model.h"
 #include "model/exchange/model_format.h"
@@ -256,6 +257,10 @@ std::map<std::string, double> Model::metrics() const {
 }
 
 std::vector<std::string> Model::crosses() const { return evaluation::stored_crosses(impl_->file); }
+
+std::vector<double> Model::importances() const {
+  return evaluation::stored_importances(impl_->file, impl_->input_names);
+}
 
 Diagnostics Model::warnings() const {
   Diagnostics all;

@@ -16,6 +16,8 @@ namespace {
 
 using PlotPoints = std::vector<ml::CurvePoint>;
 
+constexpr std::size_t kNameBytesMax = 200;  // The model's header has limited space.
+
 double to_significant_digits(double value, int digits) {
   return parse_real<double>(fmt::format("{:.{}g}", value, digits)).value_or(value);
 }
@@ -211,12 +213,30 @@ std::string importance_text(const ImportanceResult& importance, bool is_held_out
   nlohmann::json stored = {
       {"metric", importance.metric}, {"rows", importance.rows}, {"held_out", is_held_out}};
   for (const auto& [name, mean, deviation] : importance.columns) {
-    constexpr std::size_t kNameBytesMax = 200;  // The model's header has limited space.
     stored["columns"].push_back({{"name", name.substr(0, kNameBytesMax)},
                                  {"mean", to_significant_digits(mean, 4)},
                                  {"sd", to_significant_digits(deviation, 4)}});
   }
   return stored.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+}
+
+std::vector<double> stored_importances(const formats::ModelFile& model,
+                                       const std::vector<std::string>& columns) try {
+  const nlohmann::json stored =
+      formats::parse_strict_json(model.metadata_value(kImportanceKey), kImportanceKey);
+  std::map<std::string, double> by_name;
+  for (const nlohmann::json& column : stored.at("columns")) {
+    by_name[column.at("name").get<std::string>()] = column.at("mean").get<double>();
+  }
+  std::vector<double> means;
+  for (const std::string& name : columns) {
+    means.push_back(by_name[name.substr(0, kNameBytesMax)]);
+  }
+  return means;
+} catch (const Error&) {
+  return {};
+} catch (const nlohmann::json::exception&) {
+  return {};
 }
 
 }  // namespace gradmill::evaluation

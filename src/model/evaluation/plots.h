@@ -54,5 +54,9 @@ struct Plots {
 
 /// `is_held_out` is false if the importance was measured on training rows.
 [[nodiscard]] std::string importance_text(const ImportanceResult& importance, bool is_held_out);
+/// Returns the stored mean importance of each of `columns`, which is 0 for one that is not a
+/// feature. Returns nothing if the importance is absent or malformed.
+[[nodiscard]] std::vector<double> stored_importances(const formats::ModelFile& model,
+                                                     const std::vector<std::string>& columns);
 
 }  // namespace gradmill::evaluation
