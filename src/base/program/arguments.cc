@@ -315,6 +315,8 @@ std::map<std::string, std::vector<std::string>> CommandLine::tokenize(
       const Option* const option = find_option(is_short_help ? "--help" : "--" + item.string_key);
       if (option == nullptr) {
         values[""].insert(values[""].end(), item.value.begin(), item.value.end());
+      } else if (values.contains(option->name) && option->value.contains('=')) {
+        values[option->name].at(0) += ',' + item.value.at(0);
       } else if (!values.emplace(option->name, item.value).second) {
         throw invalid_input("option '" + option->name + "' cannot be specified more than once; " +
                             see_help);

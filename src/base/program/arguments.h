@@ -98,7 +98,8 @@ class CommandLine {
   /// Sets the visibility of the options that are added after this call.
   CommandLine& visibility(Visibility level);
   /// Adds an option that takes a value. `name` includes the dashes, and `value` is the placeholder
-  /// shown in the help, such as "FILE".
+  /// shown in the help, such as "FILE". With a placeholder such as "NAME=VALUE", the option may be
+  /// repeated, and its values are joined by commas.
   CommandLine& option(const std::string& name,
                       const std::string& value,
                       std::optional<std::string> default_value,

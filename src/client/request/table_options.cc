@@ -18,6 +18,8 @@ std::string_view default_placeholder(OptionType type) {
     case OptionType::kChoice:
     case OptionType::kText:
       return "NAME";
+    case OptionType::kMapping:
+      return "NAME=VALUE";
     default:
       return "LIST";
   }

@@ -300,6 +300,7 @@ std::vector<Option> recipe_rows() {
        .store = [](Target to, Value value) { to.max_latency = value.duration().count() / 1000; }},
       {.name = "monotone",
        .type = OptionType::kMapping,
+       .placeholder = "COLUMN=DIRECTION",
        .help = "numeric columns with which the prediction may only rise or fall, e.g. "
                "area=increasing,age=decreasing; trains only trees",
        .scopes = {&scope::kTables, &scope::kEnsemble},

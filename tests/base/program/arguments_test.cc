@@ -98,6 +98,12 @@ TEST(LogOptions, RejectUnknownFormats) {
             "--log-format: 'xml' is not text or json");
 }
 
+TEST(Arguments, AnOptionOfPairsMayBeRepeated) {
+  CommandLine line("p", "Tests.");
+  line.option("--as", "NAME=VALUE", "", "");
+  EXPECT_EQ(line.parse({"--as", "a=1,b=2", "--as=c=3"}).value().text("--as"), "a=1,b=2,c=3");
+}
+
 TEST(Arguments, AnAliasSetsItsOptionAndIsHiddenFromTheHelp) {
   EXPECT_EQ(parsed({"--public-host", "h"}).text("--advertise"), "h");
   EXPECT_TRUE(parsed({"--public-host=h"}).given("--advertise"));
