@@ -1,0 +1,170 @@
+"""The options recipe_from, max_latency and monotone."""
+
+import numpy as np
+import onnxruntime
+import pandas as pd
+import pytest
+from harness import Deployment
+
+import gradmill
+
+# The sweeps along a column are meant to leave the training data.
+pytestmark = pytest.mark.filterwarnings("ignore::gradmill.DiagnosticWarning")
+
+FEATURES = ["area", "age", "floor", "district"]
+
+
+def flats(rows, seed=1):
+    """The rent wavers with the area, so a model without a constraint is not monotonic."""
+    random = np.random.default_rng(seed)
+    area, age = random.integers(20, 140, rows), random.uniform(0, 90, rows).round(1)
+    floor, district = random.integers(0, 9, rows), random.integers(0, 40, rows)
+    rent = area + 25 * np.sin(area / 4) - age / 2 + 20 * (district % 3) + random.normal(0, 9, rows)
+    return pd.DataFrame(
+        {
+            "area": area,
+            "age": np.where(random.random(rows) < 0.03, np.nan, age),
+            "floor": floor,
+            "district": [f"d{n}" for n in district],
+            "rent": rent.round(2),
+            "segment": np.where(rent > 110, "dear", "fair"),  # The first class is the positive one.
+        }
+    )
+
+
+@pytest.fixture(scope="module")
+def cluster():
+    with Deployment() as started:
+        started.add_coordinator("--state-dir", "state")
+        started.add_node(task_delay=None)
+        started.wait_for_nodes()
+        yield started
+
+
+def train(cluster, table, *options, output="m.safetensors", at=""):
+    """Returns the report and the model. By default, it trains without the cluster."""
+    table.to_csv(cluster.directory / "t.csv", index=False)
+    report = cluster.client("train", "t.csv", *options, "--output", output, at=at)
+    return report, gradmill.load(cluster.directory / output)
+
+
+def refusal(cluster, table, *options):
+    table.to_csv(cluster.directory / "t.csv", index=False)
+    done = cluster.run("gradmill", "train", "t.csv", *options)
+    assert done.returncode == 2, done.stderr
+    return done.stderr
+
+
+@pytest.fixture(scope="module")
+def original(cluster):
+    """The model `flats`, which is registered, and saved as original.safetensors."""
+    options = ["--label", "rent", "--ignore", "segment,floor", "--metric", "mae"]
+    return train(
+        cluster, flats(500), *options, "--model", "flats", output="original.safetensors", at=None
+    )[1]
+
+
+def test_a_recipe_repeats_the_options_and_the_weighted_candidates(cluster, original):
+    _, repeated = train(cluster, flats(500), "--recipe-from", "original.safetensors")
+    chosen = sorted(row["settings"] for row in original.leaderboard_ if row["weight"] > 0)
+    assert len(chosen) < len(original.leaderboard_)
+    assert sorted(row["settings"] for row in repeated.leaderboard_) == chosen
+    assert repeated.leaderboard_.metric == "mae"
+    assert repeated.leaderboard_.score == pytest.approx(original.leaderboard_.score, rel=0.02)
+    rows = flats(50, seed=2)[["area", "age", "district"]]
+    assert np.isfinite(repeated.predict(rows)).all()
+
+
+def test_a_recipe_gives_one_model_in_every_interface(cluster, original):
+    table = flats(400, seed=3)
+    _, local = train(cluster, table, "--recipe-from", "original.safetensors")
+    _, remote = train(cluster, table, "--recipe-from", "flats@1", output="r.safetensors", at=None)
+    fitted = gradmill.AutoRegressor(recipe_from=cluster.directory / "original.safetensors")
+    fitted.fit(table[FEATURES], table.rent)
+    assert local.parameters_sha256_ == remote.parameters_sha256_ == fitted.parameters_sha256_
+
+
+def test_a_recipe_reports_the_columns_that_changed(cluster, original):
+    table = flats(300, seed=4).drop(columns="age").assign(lift=lambda t: t.floor % 2)
+    table["area"] = np.where(table.area > 80, "large", "small")
+    report, _ = train(cluster, table, "--recipe-from", "original.safetensors")
+    changed = {w["column"] for w in report["table"]["warnings"] if w["code"] == "changed_column"}
+    assert changed == {"age", "area"}
+    assert [n["column"] for n in report["table"]["notes"] if n["code"] == "new_columns"] == ["lift"]
+
+
+def test_a_model_without_a_recipe_is_refused(cluster):
+    table = flats(100)[["area", "rent"]]
+    train(cluster, table, "--rounds", 1, output="single.safetensors")
+    assert "has no recipe" in refusal(cluster, table, "--recipe-from", "single.safetensors")
+
+
+def test_a_latency_limit_holds_and_reports_its_cost(cluster, original):
+    limit = original.leaderboard_.latency / 3
+    options = ["--ignore", "segment,floor", "--label", "rent"]
+    options += ["--max-latency", f"{limit * 1e6:.3f}us"]
+    _, local = train(cluster, flats(500), *options)
+    board = local.leaderboard_
+    assert board.latency <= limit < board.unlimited_latency
+    assert board.score < 1.3 * board.unlimited_score
+    _, remote = train(cluster, flats(500), *options, output="r.safetensors", at=None)
+    assert remote.parameters_sha256_ == local.parameters_sha256_
+    assert "without the limit" in cluster.run("gradmill", "train", "t.csv", *options).stderr
+
+
+def test_an_impossible_latency_limit_is_refused(cluster):
+    options = ["--label", "rent", "--hidden", "512,512", "--max-latency", "2us"]
+    assert "the cheapest candidate needs" in refusal(cluster, flats(100), *options)
+
+
+def steps_along(predict, column):
+    """Returns the changes of the predictions of random rows as `column` rises, past its range."""
+    rows = flats(40, seed=5)[FEATURES].astype({"area": float})
+    rows.loc[0, "district"] = "unseen"
+    grid = np.concatenate([[-1e6], np.arange(-10, 160, 0.5), [1e6]])
+    swept = rows.loc[rows.index.repeat(len(grid))].assign(**{column: np.tile(grid, len(rows))})
+    return np.diff(predict(swept).reshape(len(rows), len(grid)))
+
+
+@pytest.mark.parametrize("strategy", ["ensemble", "rounds"])
+@pytest.mark.parametrize("label", ["rent", "segment"])
+def test_a_constraint_holds_exactly_for_the_model_and_its_export(cluster, label, strategy):
+    constraints = ["--monotone", "area=increasing", "--monotone", "age=decreasing"]
+    table = flats(2500)[[*FEATURES, label]]
+    _, model = train(cluster, table, *constraints, "--strategy", strategy, "--members", 2)
+    model.save(cluster.directory / "m.onnx")
+    session = onnxruntime.InferenceSession(cluster.directory / "m.onnx")
+    types = {"tensor(string)": object, "tensor(float)": np.float32}
+
+    def exported(rows):
+        feed = {x.name: rows[[x.name]].to_numpy(types[x.type]) for x in session.get_inputs()}
+        return session.run(None, feed)[0][:, 0]
+
+    def native(rows):
+        return model.predict(rows) if label == "rent" else model.predict_proba(rows)[:, 0]
+
+    for predict in native, exported:
+        rising, falling = steps_along(predict, "area"), steps_along(predict, "age")
+        assert rising.min() == 0 < rising.max()
+        assert falling.min() < 0 == falling.max()
+
+
+def test_python_takes_a_constraint_as_scikit_learn_spells_it():
+    table = flats(600)
+    for monotone in None, {"area": 1}:
+        model = gradmill.AutoRegressor(learners="trees", monotone=monotone)
+        model.fit(table[FEATURES], table.rent)
+        assert (steps_along(model.predict, "area").min() < 0) == (monotone is None)
+
+
+@pytest.mark.parametrize(
+    ("options", "message"),
+    [
+        ("--label rent --monotone district=increasing", "is not a numeric feature"),
+        ("--label rent --monotone area=upwards", "increasing"),
+        ("--label rent --monotone area=increasing --learners mlp", "cannot guarantee"),
+        ("--label district --monotone area=increasing", "regression or two classes"),
+    ],
+)
+def test_a_constraint_is_never_ignored(cluster, options, message):
+    assert message in refusal(cluster, flats(400), *options.split())

@@ -1,0 +1,204 @@
+"""Thresholds, promotions, leakage, drift and evaluation, where a mistake would go unnoticed."""
+
+import json
+from urllib.request import Request, urlopen
+
+import numpy as np
+import pandas as pd
+import pytest
+from harness import Deployment
+
+import gradmill
+
+FEATURES = ["debt", "income", "region"]
+
+
+def loans(rows, seed=1, bias=0.0):
+    random = np.random.default_rng(seed)
+    debt, income = random.integers(0, 20, rows), random.normal(50, 10, rows).round(1)
+    risk = (debt - 9.5) / 3 - (income - 50) / 20 + bias + random.logistic(size=rows)
+    region = random.choice(["north", "south", "west"], rows)
+    return pd.DataFrame({"debt": debt, "income": income, "region": region, "late": 1 * (risk > 0)})
+
+
+@pytest.fixture(scope="module")
+def cluster():
+    with Deployment() as started:
+        started.add_coordinator("--state-dir", "state")
+        started.add_node(task_delay=None)
+        started.wait_for_nodes()
+        yield started
+
+
+def run(cluster, command, table, *options, at=""):
+    """Returns the report of a command on a table. By default, it runs without the cluster."""
+    table.to_csv(cluster.directory / "t.csv", index=False)
+    return cluster.client(*command.split(), "t.csv", *options, at=at)
+
+
+def train(cluster, table, *options, at=""):
+    return run(cluster, "train", table, "--preset", "fast", *options, at=at)
+
+
+def promote(cluster, *arguments):
+    return cluster.run(
+        "gradmill", "model", "promote", *arguments, GRADMILL_COORDINATOR=cluster.addresses
+    )
+
+
+def warned(report, code):
+    """Returns the columns of the warnings with this code."""
+    return [warning["column"] for warning in report["warnings"] if warning["code"] == code]
+
+
+@pytest.mark.parametrize("labels", [(0, 1), (False, True), ("No", "Yes")])
+def test_the_affirmative_class_is_positive_even_if_it_is_frequent(labels):
+    table = loans(200, bias=1)
+    model = gradmill.AutoClassifier(preset="fast").fit(table[FEATURES], np.take(labels, table.late))
+    assert model.positive_class_ == labels[1]
+
+
+@pytest.mark.parametrize("at", ["", None], ids=["file", "registry"])
+def test_retraining_keeps_the_positive_class(cluster, at):
+    def positive_class(bias, name):
+        table = loans(300, bias=bias).replace({"late": {0: "paid", 1: "overdue"}})
+        output = f"{name}{bias if at is None else ''}.safetensors"
+        train(cluster, table, "--output", output, *(["--model", name] if at is None else []), at=at)
+        return gradmill.load(cluster.directory / output).positive_class_
+
+    assert positive_class(-1, "kept") == positive_class(1, "kept") == "overdue"
+    assert positive_class(1, "fresh") == "paid"
+
+
+def test_a_rare_event_is_promoted_by_the_metric_that_selected_it(cluster):
+    table = loans(6000, bias=-5.5)
+    table["income"] -= 12 * table.late  # A weaker signal, which the second version keeps.
+    assert table.late.mean() < 0.03
+    report = train(cluster, table, "--model", "rare", at=None)
+    assert report["leaderboard"]["metric"] == "log_loss"
+    train(cluster, table, "--model", "rare", "--ignore", "debt", at=None)
+    loans(6000, seed=2, bias=-5.5).to_csv(cluster.directory / "new.csv", index=False)
+    for options in [], ["--validation", "new.csv"]:
+        done = promote(cluster, "rare@2", *options)
+        assert (done.returncode, "log_loss" in done.stderr) == (2, True), done.stderr
+
+
+def test_a_constant_is_refused_but_a_suspected_leak_is_not(cluster):
+    train(cluster, loans(400), "--model", "gate", at=None)
+    noise = loans(600, seed=2).assign(debt=lambda table: table.index % 2, income=1, region="west")
+    train(cluster, noise.assign(late=noise.index // 2 % 2), "--model", "gate", at=None)
+    done = promote(cluster, "gate@2")
+    assert (done.returncode, "is no better than" in done.stderr) == (2, True), done.stderr
+
+    table = loans(500, seed=3)
+    report = train(cluster, table.assign(debt=table.late), "--model", "gate", at=None)
+    assert warned(report["table"], "target_leakage") == ["debt"]
+    assert promote(cluster, "gate@3").returncode == 0
+
+
+def test_leaks_are_found_by_values_and_by_missingness(cluster):
+    table, random = loans(800), np.random.default_rng(2)
+    days = pd.Timestamp("2025-01-01") + pd.to_timedelta(random.integers(0, 700, 800), unit="D")
+    leaks = {
+        "copy": table.late ^ (table.index == 7),
+        "reminded_on": days.where(table.late == 1),
+        "fee": (30 * table.late + random.normal(0, 4, 800)).round(2),
+        "status": np.where(table.late, random.choice([*"ace"], 800), random.choice([*"bd"], 800)),
+    }
+    strong = (table.late + random.normal(0, 0.45, 800)).round(3)
+    report = run(cluster, "describe", table.assign(**leaks, strong=strong), "--label", "late")
+    assert set(warned(report, "target_leakage")) == set(leaks)
+
+
+def post(server, body):
+    headers = {"Content-Type": "application/json"}
+    with urlopen(Request(server.url + "/predict", json.dumps(body).encode(), headers)) as response:
+        return json.load(response)
+
+
+def test_a_server_and_a_batch_notice_a_stuck_column(cluster):
+    train(cluster, loans(2000), "--output", "loans.safetensors")
+    usual = loans(600, seed=2)[FEATURES]
+    drift = {("input_drift", "debt"), ("prediction_drift", "")}
+    with gradmill.serve(cluster.directory / "loans.safetensors", port=0) as server:
+        for rows, expected in (usual, set()), (usual.assign(debt=0), drift), (usual, set()):
+            for first in range(0, len(rows), 20):
+                post(server, rows[first : first + 20].to_dict("records"))
+            with urlopen(server.url + "/statistics") as response:
+                online = json.load(response)
+            for report in online, run(cluster, "predict loans.safetensors", rows):
+                assert {(w["code"], w["column"] or "") for w in report["warnings"]} == expected
+
+
+def test_predict_warns_just_beyond_the_training_range(cluster):
+    train(cluster, loans(500), "--output", "range.safetensors")
+    rows = loans(60, seed=2).assign(debt=lambda table: 21 + table.debt // 4)
+    assert warned(run(cluster, "predict range.safetensors", rows), "out_of_range") == ["debt"]
+
+
+def test_a_server_takes_the_requests_of_mlflow():
+    table = loans(200)
+    model = gradmill.AutoClassifier(preset="fast").fit(table[FEATURES], table.late)
+    rows = table[FEATURES][:5]
+    with gradmill.serve(model, port=0) as server:
+        expected = post(server, rows.to_dict("records"))["predictions"]
+        for body in (
+            {"dataframe_split": rows[FEATURES[::-1]].to_dict("split")},
+            {"dataframe_records": rows.to_dict("records")},
+            {"instances": rows.to_dict("records")},
+            {"instances": rows.to_numpy().tolist()},
+        ):
+            assert post(server, body)["predictions"] == expected
+
+
+def test_evaluate_resamples_whole_groups(cluster):
+    def repeated(customers, seed):
+        table = loans(customers, seed).assign(customer=lambda t: [f"c{seed}-{n}" for n in t.index])
+        return table.loc[table.index.repeat(20)]
+
+    def width(table):
+        report = run(cluster, "evaluate groups.safetensors", table)
+        accuracy = report["models"][0]["metrics"]["accuracy"]
+        return accuracy["upper"] - accuracy["lower"]
+
+    options = ["--label", "late", "--group", "customer", "--output", "groups.safetensors"]
+    train(cluster, repeated(150, 1), *options)
+    test = repeated(60, 2)
+    assert width(test) == pytest.approx(width(test.drop_duplicates()), rel=0.2)
+    assert warned(
+        run(cluster, "evaluate groups.safetensors", test.drop(columns="customer")), "missing_groups"
+    )
+
+
+def test_no_value_lies_outside_its_interval(cluster):
+    def products(rows, seed):
+        random = np.random.default_rng(seed)
+        kind = random.integers(0, 200, rows) ** 2 // 200
+        return pd.DataFrame({"size": kind + random.normal(0, 3, rows), "kind": kind}).astype(
+            {"kind": str}
+        )
+
+    train(cluster, products(1500, 1), "--task", "classification", "--output", "kinds.safetensors")
+    metrics = run(cluster, "evaluate kinds.safetensors", products(300, 2))["models"][0]["metrics"]
+    bounded = [metric for metric in metrics.values() if metric.get("lower") is not None]
+    assert bounded
+    assert all(metric["lower"] <= metric["value"] <= metric["upper"] for metric in bounded)
+
+
+def test_evaluate_recognises_training_rows(cluster):
+    known, new = loans(3000), loans(1000, seed=2)
+    train(cluster, known, "--output", "known.safetensors")
+    for table, expected in (known, 1), (pd.concat([new, known[:1000]]), 1), (new, 0):
+        report = run(cluster, "evaluate known.safetensors", table[["late", *FEATURES]])
+        assert len(warned(report, "training_rows")) == expected
+
+
+def test_an_interval_misses_a_skewed_target_equally_on_both_sides():
+    random = np.random.default_rng(1)
+    X = random.uniform(0, 2, (9000, 1))
+    cost = np.exp(X[:, 0] + random.normal(0, 0.8, len(X)))
+    model = gradmill.AutoRegressor(preset="fast").fit(X[:3000], cost[:3000])
+    lower, upper = model.predict_interval(X[3000:], 0.9)
+    assert lower.min() > 0
+    assert 0.03 < np.mean(cost[3000:] < lower) < 0.07
+    assert 0.03 < np.mean(cost[3000:] > upper) < 0.07
