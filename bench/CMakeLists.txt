@@ -13,6 +13,9 @@ endfunction()
 add_subdirectory(micro)
 add_subdirectory(scale)
 
+gradmill_benchmark(row_latency workflow/row_latency.cc)
+gradmill_link(row_latency gradmill_pipeline)
+
 add_test(NAME bench_tables COMMAND ${PROJECT_SOURCE_DIR}/build/venv/bin/python -B
          ${PROJECT_SOURCE_DIR}/tests/bench/tables_test.py)
 set_tests_properties(bench_tables PROPERTIES LABELS suite:bench TIMEOUT 60)
