@@ -389,6 +389,7 @@ TEST_F(Partitions, GiveTheTypesAndWarningsOfASmallTable) {
     EXPECT_THAT(message(schema.warnings, "invalid_values"), HasSubstr("in 6 of its rows"));
     EXPECT_THAT(message(schema.warnings, "missing_labels"), HasSubstr("12 of 6000"));
     EXPECT_EQ(all.erase("sampled "), resolvers_.partition_bytes < 100'000 ? 1U : 0U);
+    all.erase("target_leakage patient_id");  // Few patients repeat in a sample.
     return all;
   };
   for (const OptionValues& options : std::vector<OptionValues>{

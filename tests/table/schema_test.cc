@@ -118,13 +118,13 @@ TEST(Schema, WarnsAboutLabelProblemsAndLeakage) {
                          return cyclic_decimal(n) + "," + std::to_string(n % 2 + 7) + "," +
                                 std::to_string(n % 2);
                        }),
-              ElementsAre(HasSubstr("column 'b' predicts the label perfectly")));
+              ElementsAre(HasSubstr("column 'b' alone predicts the label")));
   EXPECT_THAT(warnings(60,
                        [](int n) {
                          return cyclic_decimal(n) + "," + std::to_string(n * 2.5 + 7) + "," +
                                 std::to_string(n * 1.5);
                        }),
-              ElementsAre(HasSubstr("column 'b' predicts the label perfectly")));
+              ElementsAre(HasSubstr("column 'b' alone predicts the label")));
   EXPECT_THAT(warnings(60,
                        [](int n) {
                          return cyclic_decimal(n) + "," + cyclic_decimal(n / 7) + "," +

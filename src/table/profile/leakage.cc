@@ -4,6 +4,7 @@
 #include <bit>
 #include <cmath>
 #include <map>
+#include <numeric>
 #include <span>
 #include <tuple>
 
@@ -107,15 +108,50 @@ class SingleColumnTest {
     std::vector<double> sorted = labels_;
     std::ranges::sort(sorted);
     constant_ = typical_label(sorted);
+    double largest = 1;
     for (const double label : labels_) {
       baseline_ += loss(label, constant_);
+      largest = std::max(largest, loss(label, constant_));
     }
+    // A leak has a few exceptions. Their number follows the rows that carry the constant's loss,
+    // so that ignoring them cannot hide a rare class.
+    constexpr double kRowsMin = 12;
+    const double rows = baseline_ / largest;
+    exceptions_ = rows < kRowsMin ? 0 : 1 + static_cast<std::size_t>(rows / 30);
   }
+
+  /// Returns whether the column predicts all rows, or those that have a value if they are the most.
+  [[nodiscard]] bool is_leak(std::span<const double> values, bool is_ordered) const {
+    if (is_predicted_by(values, is_ordered)) {
+      return true;
+    }
+    std::vector<FoldedRow> rows;
+    std::vector<double> labels;
+    std::vector<double> present;
+    for (std::size_t n = 0; n < values.size(); ++n) {
+      if (!std::isnan(values[n])) {
+        rows.push_back(sample_[n]);
+        labels.push_back(labels_[n]);
+        present.push_back(values[n]);
+      }
+    }
+    return present.size() < values.size() && 2 * present.size() > values.size() &&
+           SingleColumnTest(rows, std::move(labels), has_classes_)
+               .is_predicted_by(present, is_ordered);
+  }
+
+ private:
+  /// The training rows with one value.
+  struct Knot {
+    double value = 0;
+    double position = 0;  ///< Among the rows of both folds.
+    double label = 0;
+  };
 
   /// Returns whether the column leaves only a small share of the constant's loss, beyond doubt.
   [[nodiscard]] bool is_predicted_by(std::span<const double> values, bool is_ordered) const {
     // Correlated measurements explain much of a quantity, so its bound is stricter.
-    const double share_max = has_classes_ ? 0.1 : 0.01;
+    const double share_max = has_classes_ ? 0.07 : 0.01;
     std::vector<Observation> missing;
     std::vector<Observation> present;
     for (std::size_t n = 0; n < values.size(); ++n) {
@@ -123,31 +159,22 @@ class SingleColumnTest {
       (is_missing ? missing : present)
           .push_back({is_missing ? 0 : values[n], labels_[n], sample_[n].fold});
     }
-    Losses losses;
+    std::vector<double> losses;
     for (std::vector<Observation>* const rows : {&missing, &present}) {
       std::ranges::sort(
           *rows, {}, [](const Observation& row) { return std::pair(row.value, row.label); });
       add_losses(*rows, false, is_ordered, losses);
       add_losses(*rows, true, is_ordered, losses);
     }
+    std::ranges::sort(losses);
+    losses.resize(losses.size() - exceptions_);
+    const double sum = std::accumulate(losses.begin(), losses.end(), 0.0);
+    const double variance = std::inner_product(losses.begin(), losses.end(), losses.begin(), 0.0) -
+                            sum * sum / static_cast<double>(losses.size());
     constexpr double kErrorsOfConstantMin = 8;
-    const double variance =
-        losses.squares - losses.sum * losses.sum / static_cast<double>(values.size());
     return baseline_ >= kErrorsOfConstantMin &&
-           losses.sum + 2 * std::sqrt(std::max(0.0, variance)) <= share_max * baseline_;
+           sum + 2 * std::sqrt(std::max(0.0, variance)) <= share_max * baseline_;
   }
-
- private:
-  struct Losses {
-    double sum = 0;
-    double squares = 0;
-  };
-  /// The training rows with one value.
-  struct Knot {
-    double value = 0;
-    double position = 0;  ///< Among the rows of both folds.
-    double label = 0;
-  };
 
   [[nodiscard]] double loss(double label, double predicted) const {
     return has_classes_ ? static_cast<double>(label != predicted)
@@ -171,7 +198,7 @@ class SingleColumnTest {
   void add_losses(std::span<const Observation> rows,
                   bool fold,
                   bool is_ordered,
-                  Losses& losses) const {
+                  std::vector<double>& losses) const {
     std::vector<Knot> knots;
     std::vector<double> labels;
     for (std::size_t first = 0, end = 0; first < rows.size(); first = end) {
@@ -201,9 +228,7 @@ class SingleColumnTest {
             next < knots.size() && knots[next].value == rows[n].value ? knots[next].label
             : is_ordered && !knots.empty() ? between(knots, next, static_cast<double>(n))
                                            : of_unseen;
-        const double own = loss(rows[n].label, predicted);
-        losses.sum += own;
-        losses.squares += own * own;
+        losses.push_back(loss(rows[n].label, predicted));
       }
     }
   }
@@ -225,7 +250,8 @@ class SingleColumnTest {
   std::vector<double> labels_;
   bool has_classes_;
   double constant_ = 0;
-  double baseline_ = 0;  // The summed loss of the constant.
+  double baseline_ = 0;         // The summed loss of the constant.
+  std::size_t exceptions_ = 0;  // How many of the largest losses are ignored.
 };
 
 }  // namespace
@@ -233,6 +259,15 @@ class SingleColumnTest {
 std::vector<std::size_t> find_leaking_columns(const Table& table, const Schema& schema) {
   constexpr std::size_t kRowsMin = 16;
   constexpr std::size_t kTargetsMax = 8;
+  // Choosing the sample takes memory for every row. Training plans with at most so many.
+  if (constexpr std::size_t kRowsMax = 1U << 17U; table.rows() > kRowsMax) {
+    const std::size_t step = table.rows() / (kRowsMax / 4);
+    std::vector<std::uint32_t> rows(table.rows() / step);
+    for (std::size_t n = 0; n < rows.size(); ++n) {
+      rows[n] = static_cast<std::uint32_t>(n * step + n % step);  // Labels may alternate.
+    }
+    return find_leaking_columns(select_rows(table, rows), schema);
+  }
   const std::vector<FoldedRow> sample = leakage_sample(table, schema);
   if (sample.size() < kRowsMin) {
     return {};
@@ -256,7 +291,7 @@ std::vector<std::size_t> find_leaking_columns(const Table& table, const Schema& 
       const std::vector<double> values =
           sampled_values(table.columns[n], summary, sample, is_ordered);
       if (std::ranges::any_of(tests, [&](const SingleColumnTest& test) {
-            return test.is_predicted_by(values, is_ordered);
+            return test.is_leak(values, is_ordered);
           })) {
         leaking.push_back(n);
       }

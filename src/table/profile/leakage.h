@@ -13,8 +13,8 @@
 namespace gradmill::table {
 
 /// Returns the features that alone predict a label almost perfectly, by their values or by being
-/// missing. Uses a bounded sample of the rows, which does not depend on their order. Rows of one
-/// group, and repeated rows, share a fold. Ignores sample weights. Thread-safe.
+/// missing. Uses a bounded sample of the rows, which does not depend on the order of up to 131,072
+/// rows. Rows of one group, and repeated rows, share a fold. Ignores sample weights. Thread-safe.
 [[nodiscard]] std::vector<std::size_t> find_leaking_columns(const Table& table,
                                                             const Schema& schema);
 
