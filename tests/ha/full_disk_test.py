@@ -61,6 +61,7 @@ class FullDisk(unittest.TestCase):
         user.gradmill("file", "put", "old", "old")
         for rounds in (1, 2):
             user.gradmill(*training(rounds), "--model", "m")
+        user.gradmill("model", "promote", "m@1", "--force")
         user.gradmill("fault", "set", "all", "--delay-ms", 60_000)  # Until the restart.
         for job, rounds in (("kept", 30), ("cancelled", 1)):  # The second computes to its end on the full disk.
             user.gradmill("job", "submit", "train", "--data", *training(rounds)[1:], "--id", job, "--model", "m", "--no-wait")

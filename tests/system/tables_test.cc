@@ -339,12 +339,13 @@ TEST_F(Tables, ModelAcceptsTheMissingValuesOfItsValidationSet) {
   EXPECT_NEAR(said.at("accuracy").get<double>(), 1 - error, 1e-9);
 }
 
-TEST_F(Tables, PromotingAPoorVersionPrintsAWarning) {
+TEST_F(Tables, PromotingAPoorVersionNeedsForce) {
   const Spelling by_chance = [&](double x, double y, int) {
     return as_numbers(x, y, drawn_ % 7 == 0 ? 1 : 0);
   };
   static_cast<void>(error_of(file("t.csv", 300, by_chance), rounds()));
-  const Ended ended = cluster_.client({"model", "promote", "m@1"});
+  EXPECT_EQ(cluster_.client({"model", "promote", "m@1"}).code, 2);
+  const Ended ended = cluster_.client({"model", "promote", "m@1", "--force"});
   EXPECT_EQ(ended.code, 0);
   EXPECT_THAT(ended.err, HasSubstr("warning: m@1: the model is no better than always guessing"));
 }

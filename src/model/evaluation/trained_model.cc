@@ -98,12 +98,16 @@ std::string rounded_text(double value) {
 }
 
 /// Returns the gain over the baseline that chance can explain: one standard error for a
-/// proportion or a correlation, and 1% for other metrics.
+/// proportion or a correlation, and 1% for other metrics. With many rows, a likelihood-ratio test
+/// detects a smaller gain in log loss.
 double chance_margin(const Metric& metric, double baseline_value, std::uint64_t rows) {
   if (metric.name == "mcc") {
     return 1 / std::sqrt(static_cast<double>(rows));
   }
-  if (ml::has_classes(metric.objective) && metric.name != "log_loss") {
+  if (metric.name == "log_loss") {
+    return std::min(baseline_value / 100, 10 / static_cast<double>(rows));
+  }
+  if (ml::has_classes(metric.objective)) {
     return std::sqrt(baseline_value * (1 - baseline_value) / static_cast<double>(rows));
   }
   return baseline_value / 100;
@@ -112,9 +116,11 @@ double chance_margin(const Metric& metric, double baseline_value, std::uint64_t 
 /// Returns the chance margin for out-of-fold metrics. They are optimistic because each member keeps
 /// the best epoch on its own fold; on random labels this gained up to three standard errors.
 double out_of_fold_margin(const Metric& metric, double baseline_value, std::uint64_t rows) {
-  const double of_epochs = ml::has_classes(metric.objective) && metric.name != "log_loss"
-                               ? 3 * chance_margin(metric, baseline_value, rows)
-                               : baseline_value * std::max(0.01, 8 / static_cast<double>(rows));
+  const double chance = chance_margin(metric, baseline_value, rows);
+  const double per_row = baseline_value / static_cast<double>(rows);
+  const double of_epochs = metric.name == "log_loss"           ? std::max(chance, 16 * per_row)
+                           : ml::has_classes(metric.objective) ? 3 * chance
+                                                               : std::max(chance, 8 * per_row);
   const double to_perfect = metric.higher_is_better ? 1 - baseline_value : baseline_value;
   return std::min(of_epochs, 0.75 * to_perfect);
 }
@@ -406,10 +412,13 @@ Metrics baseline_metrics(const JobSpecification& specification, const ml::Scores
       baseline_means(specification.training(), specification.learner()->problem()));
 }
 
-std::string quality_warning(const JobSpecification& specification,
-                            const ml::Scores& scores,
-                            const Metrics& metrics,
-                            std::span<const double> errors) {
+namespace {
+
+/// Like quality_warning(), but takes the scores at face value.
+std::string score_warning(const JobSpecification& specification,
+                          const ml::Scores& scores,
+                          const Metrics& metrics,
+                          std::span<const double> errors) {
   const TrainingPlan& plan = specification.training();
   const RoundsPlan* const rounds = specification.rounds();
   const ml::Problem problem = specification.learner()->problem();
@@ -427,9 +436,6 @@ std::string quality_warning(const JobSpecification& specification,
     return encoded_warning(
         "unknown_labels",
         "no validation row has a label that the model knows; check the spelling of the labels");
-  }
-  if (plan.table.suspects_leak) {
-    return unreliable_score_warning();
   }
   if (baseline_error == 0) {
     return "";  // No model can beat the baseline on constant validation labels.
@@ -476,6 +482,18 @@ std::string quality_warning(const JobSpecification& specification,
           rounded_text(baseline_value),
       specification,
       baseline_error);
+}
+
+}  // namespace
+
+std::string quality_warning(const JobSpecification& specification,
+                            const ml::Scores& scores,
+                            const Metrics& metrics,
+                            std::span<const double> errors) {
+  const std::string warning = score_warning(specification, scores, metrics, errors);
+  return warning.empty() && specification.training().table.suspects_leak
+             ? unreliable_score_warning()
+             : warning;
 }
 
 }  // namespace gradmill::evaluation
