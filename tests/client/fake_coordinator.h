@@ -80,6 +80,9 @@ class FakeCoordinator final : public wire::CoordinatorServiceNull, public CallCh
 
   [[nodiscard]] bool reached() const override { return is_reached; }
   void call(std::chrono::milliseconds /*deadline*/, const Call& call) override {
+    if (!is_reached) {
+      throw Error(ErrorCode::kUnreachable, "no answer");
+    }
     wire::untranslate("", [&] { call(*this); });
   }
   [[nodiscard]] bool is_alive(std::chrono::milliseconds /*deadline*/) override { return true; }

@@ -34,7 +34,8 @@ class PromotionRule : public testing::Test {
   /// Returns the note, the warning or the refusal.
   std::string verdict() try {
     const Promotion promotion = check();
-    return promotion.notes.empty() ? promotion.warnings.at(0).message : promotion.notes.front();
+    return promotion.notes.empty() ? promotion.warnings.at(promotion.warnings.size() - 1).message
+                                   : promotion.notes.front();
   } catch (const Error& error) {
     return "refused: " + error.diagnostic().message;
   }
@@ -61,6 +62,7 @@ TEST_F(PromotionRule, UsesOnlyTheCandidatesMetric) {
   EXPECT_THAT(verdict(), HasSubstr("not comparable: f1 is not available"));
   candidate_.positive_class = "no";
   EXPECT_THAT(verdict(), HasSubstr("not comparable: their positive classes differ"));
+  EXPECT_EQ(check().warnings.front().code, "positive_class_changed");
 }
 
 TEST_F(PromotionRule, AcceptsScoresFromOtherOrUnknownRows) {
@@ -79,11 +81,11 @@ TEST_F(PromotionRule, AnOptimisticScoreCanOnlyLose) {
   EXPECT_THAT(verdict(), HasSubstr("not comparable: m@2 may have been trained"));
 }
 
-TEST_F(PromotionRule, ALeakNeitherWinsNorBlocks) {
+TEST_F(PromotionRule, ALeakDoesNotWinAgainstAnHonestVersion) {
   incumbent_.suspects_leak = true;
   EXPECT_THAT(verdict(), HasSubstr("not comparable: m@1 has a suspected target leak"));
   candidate_.suspects_leak = true;
-  EXPECT_EQ(verdict(), "refused: m@2 has a suspected target leak");
+  EXPECT_THAT(verdict(), HasSubstr("refused: m@2 is worse than m@1"));
 }
 
 }  // namespace

@@ -245,6 +245,15 @@ void apply_promotion_rule(const PromotionSource& source,
   if (incumbent.version == 0) {
     return;
   }
+  if (candidate.labels == incumbent.labels &&
+      candidate.positive_class != incumbent.positive_class) {
+    result.warnings.push_back(
+        {.code = "positive_class_changed",
+         .message = fmt::format(
+             "the positive class changes from {} to {}, and with it the meaning of a threshold",
+             formats::in_quotes(incumbent.positive_class),
+             formats::in_quotes(candidate.positive_class))});
+  }
   const std::string reason = VersionComparison{source, options, candidate, incumbent, result}.run();
   if (!reason.empty()) {
     result.warnings.push_back(

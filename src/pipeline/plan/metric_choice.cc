@@ -16,13 +16,12 @@ namespace {
 
 /// Returns the index of 1, true or yes, if the other of two labels is its opposite.
 std::optional<std::uint32_t> affirmative_class(const std::vector<std::string>& labels) {
-  constexpr auto kPairs =
-      std::to_array<std::array<std::string_view, 2>>({{"false", "true"},
-                                                      {"no", "yes"},
-                                                      {"n", "y"},
-                                                      {"f", "t"},
-                                                      {"-1", "true"},
-                                                      {"negative", "positive"}});
+  if (const model::LabelIndex index(labels);
+      index.find("1") && (index.find("0") || index.find("-1"))) {
+    return static_cast<std::uint32_t>(*index.find("1"));
+  }
+  constexpr auto kPairs = std::to_array<std::array<std::string_view, 2>>(
+      {{"false", "true"}, {"no", "yes"}, {"n", "y"}, {"f", "t"}, {"negative", "positive"}});
   for (const auto& [no, yes] : kPairs) {
     for (const std::uint32_t index : {0U, 1U}) {
       if (table::folded_spelling(labels[index]) == yes &&
@@ -32,6 +31,18 @@ std::optional<std::uint32_t> affirmative_class(const std::vector<std::string>& l
     }
   }
   return std::nullopt;
+}
+
+/// Finds an earlier model's class among two `labels`, even if its capitalisation has changed.
+std::optional<std::size_t> find_former_class(const std::vector<std::string>& labels,
+                                             const std::string& former) {
+  if (const std::optional<std::size_t> exact = model::LabelIndex(labels).find(former)) {
+    return exact;
+  }
+  const auto similar =
+      std::ranges::find(labels, table::folded_spelling(former), &table::folded_spelling);
+  return similar == labels.end() ? std::nullopt
+                                 : std::optional<std::size_t>(similar - labels.begin());
 }
 
 /// A tie selects the second class.
@@ -108,8 +119,7 @@ std::uint32_t choose_positive_class(const std::vector<std::string>& labels,
     return 1;
   }
   const std::string& earlier = options.precedent.positive_class;
-  const std::optional<std::size_t> before =
-      earlier.empty() ? std::nullopt : model::LabelIndex(labels).find(earlier);
+  const std::optional<std::size_t> before = find_former_class(labels, earlier);
   const auto positive = static_cast<std::uint32_t>(
       options.positive_class.empty()
           ? affirmative_class(labels).value_or(before.value_or(rarer_class(schema, labels)))
