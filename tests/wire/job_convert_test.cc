@@ -106,7 +106,7 @@ TEST(JobConvert, ASourcePlanHasACanonicalForm) {
       R"({"shards":[],"source":{"backbone":null,"backbone_info":{"embedding":8,"input":"text",)"
       R"("revision":"r","source":"hf:a/b"},"manifest":[")" +
       sha256("manifest").hex() +
-      R"(",8],"options":{"label":"y"},"runtime":"avx2",)"
+      R"(",8],"options":{"label":"y"},"precedent":["",""],"runtime":"avx2",)"
       R"("trains_network":true}})";
   EXPECT_EQ(encode_specification(decode_specification(text)), text);
 }

@@ -174,7 +174,15 @@ Training plan_ensemble(Planning& planning) {
   EnsemblePlan plan;
   plan.cross_names = std::move(crosses.names);
   if (!planning.is_head()) {
-    plan.recipe = ModelRecipe{recipe_options(planning), std::move(crosses.found)}.text();
+    ModelRecipe stored = {recipe_options(planning), std::move(crosses.found)};
+    const auto& expected = planning.options.columns.expected_features;
+    for (const table::ColumnSummary& column : planning.schema.columns) {
+      // A feature that is empty in one table must not vanish from all later recipes.
+      if (column.type == table::ColumnType::kConstant && expected.contains(column.name)) {
+        stored.features.insert(*expected.find(column.name));
+      }
+    }
+    plan.recipe = stored.text();
     std::ranges::transform(
         recipe.candidates, std::back_inserter(plan.candidate_recipes), &Candidate::text);
   }

@@ -57,7 +57,9 @@ void report_changed_columns(const SchemaOptions& options, Schema& schema) {
   std::vector<const ColumnSummary*> added;
   for (const ColumnSummary& column : schema.columns) {
     if (const auto expected = absent.extract(column.name)) {
-      if (column.type != expected.mapped() && !options.types.contains(column.name)) {
+      if (column.values + (column.missing > 0 ? 1 : 0) <= 1) {
+        warn(column.name, column.values == 0 ? "has become empty" : "has become constant");
+      } else if (column.type != expected.mapped() && !options.types.contains(column.name)) {
         warn(column.name,
              fmt::format("has changed its type from {} to {}{}",
                          name_of(expected.mapped()),
