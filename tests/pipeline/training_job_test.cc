@@ -420,11 +420,11 @@ TEST(TrainingJob, WarnsAboutAValidationColumnInAnotherUnit) {
   const std::string training = linear_regression_csv(200, 1000.500001);
   EXPECT_THAT(
       lines_for(job_of({training}, small_recipe(), linear_regression_csv(20, 1.25)).schema.notes),
-      Contains(HasSubstr("'x': 20 of 20 values, e.g. 1.25, are far outside the training range "
+      Contains(HasSubstr("'x': 100% of the values are below the training range "
                          "of 1000.5 to 1199.5;")));
   EXPECT_THAT(
-      lines_for(job_of({training}, small_recipe(), linear_regression_csv(20, 1200.5)).schema.notes),
-      testing::Not(Contains(HasSubstr("outside"))));
+      lines_for(job_of({training}, small_recipe(), linear_regression_csv(20, 1100.5)).schema.notes),
+      testing::Not(Contains(HasSubstr("training range"))));
 }
 
 TEST(TrainingJob, WarnsAboutAMisplacedLabelInAHeaderlessTable) {

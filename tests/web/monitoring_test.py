@@ -16,7 +16,7 @@ class Monitoring(Case):
         (self.folder / "row.csv").write_bytes(table)
         tensors = [{"name": name, "shape": [1], "datatype": "BYTES" if isinstance(value, str) else "FP64", "data": [value]}
                    for name, value in row.items()]
-        for _ in range(2):
+        for _ in range(4):
             self.ok("POST predictions", {"model": "fruit", "rows": [row]})
             self.ok("POST predictions?model=fruit", table, {"Content-Type": "text/csv"})
             self.ok("POST /v2/models/fruit/infer", {"inputs": tensors})
@@ -26,12 +26,13 @@ class Monitoring(Case):
         self.assertEqual(self.client("model", "stats", "fruit")["inputs"], inputs)
         weight, colour, _, price = inputs["columns"]
         for share in weight["out_of_range"], colour["unknown"], price["missing"]:
-            self.assertEqual(share, {"count": 8, "share": 1, "training_share": 0})
+            self.assertEqual(share, {"count": 16, "share": 1, "training_share": 0})
         self.assertEqual(colour["missing"]["training_share"], fruit().count(b",,") / 60)
-        self.assertEqual(sum(entry["predicted"]["count"] for entry in inputs["classes"]), 8)
-        self.assertRegex(inputs["warnings"][0]["message"], "'weight': 100% .* below the training range .* check the unit")
+        self.assertEqual(sum(entry["predicted"]["count"] for entry in inputs["classes"]), 16)
+        self.assertRegex({warning["column"]: warning["message"] for warning in inputs["warnings"]}["weight"],
+                         "'weight': 100% .* below the training range .* check the unit")
         metrics = self.ok("GET /metrics").decode()
-        self.assertIn('input_values_total{model="fruit",version="1",column="colour",kind="unknown"} 8\n', metrics)
+        self.assertIn('input_values_total{model="fruit",version="1",column="colour",kind="unknown"} 16\n', metrics)
         self.assertIn('input_warning{model="fruit",version="1",column="weight",code="out_of_range"} 1\n', metrics)
         self.assertNotIn("secret", metrics + str(inputs))
 
@@ -50,10 +51,11 @@ class Monitoring(Case):
         self.client("train", "fruit.csv", "--preset", "fast")
         server = serve()
         self.assertEqual(self.ok("GET /statistics")["warnings"], [])
-        for _ in range(30):
+        for _ in range(80):
             self.ok("POST /predict", {**ROW, "weight": 120_000})
-        self.assertEqual([warning["column"] for warning in self.ok("GET /statistics")["warnings"]], ["weight"])
-        self.assertIn(b'column="weight",kind="out_of_range"} 30\n', self.ok("GET /metrics"))
+        self.assertIn(("weight", "out_of_range"),
+                      [(warning["column"], warning["code"]) for warning in self.ok("GET /statistics")["warnings"]])
+        self.assertIn(b'column="weight",kind="out_of_range"} 80\n', self.ok("GET /metrics"))
         eventually(lambda: "check the unit" in server.log())
 
         serve("--no-input-monitoring")

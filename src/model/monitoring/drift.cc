@@ -44,10 +44,18 @@ bool differs_significantly(const Histogram& first, const Histogram& second) {
   return g > kChiSquareMin;
 }
 
+/// Moves `count` unknown values to the bins that the infrequent categories share.
+void spread_unknown(const ColumnProfile& usual, std::uint64_t count, Histogram& counts) {
+  counts[InputCounts::kUnknown] -= count;
+  for (std::size_t bin = 0; bin < usual.shared_bins(); ++bin) {
+    counts[counts.size() - 1 - bin] += (count + bin) / usual.shared_bins();
+  }
+}
+
 /// How a histogram has drifted.
 struct Drift {
   double psi = 0;
-  std::size_t kind = 0;  ///< The bin that contributes most.
+  std::size_t kind = 0;  ///< The bin that contributes most among those that have grown.
   double expected = 0;   ///< Its share in training.
   double actual = 0;
 };
@@ -69,12 +77,10 @@ std::optional<Drift> find_drift(const ColumnProfile& usual,
   const auto foreseen = std::min(
       actual[InputCounts::kUnknown],
       static_cast<std::uint64_t>(usual.unseen > 0 ? 2 * std::min(usual.unseen, 1.0) * rows : 0));
-  const std::size_t rare = usual.kind_of_category(SIZE_MAX);
   Histogram reference = expected;
   if (foreseen > 0) {
-    actual[InputCounts::kUnknown] -= foreseen;
-    actual[rare] += foreseen;
-    reference[rare] += std::exchange(reference[InputCounts::kUnknown], 0);
+    spread_unknown(usual, foreseen, actual);
+    spread_unknown(usual, reference[InputCounts::kUnknown], reference);
   }
   Drift drift = {population_stability_index(reference, actual)};
   if (drift.psi <= kPsiMin || !differs_significantly(reference, actual)) {
@@ -85,8 +91,10 @@ std::optional<Drift> find_drift(const ColumnProfile& usual,
                        kind,
                        static_cast<double>(reference[kind]) / total_of(reference),
                        static_cast<double>(actual[kind]) / rows};
-    drift =
-        psi_term(own.expected, own.actual) > psi_term(drift.expected, drift.actual) ? own : drift;
+    if (own.actual > own.expected &&
+        psi_term(own.expected, own.actual) > psi_term(drift.expected, drift.actual)) {
+      drift = own;
+    }
   }
   return rows < kRowsOfShiftMin && drift.kind >= InputCounts::kFirstBin ? std::nullopt
                                                                         : std::optional(drift);
@@ -106,7 +114,7 @@ std::string describe_bin(const ColumnProfile& usual, std::size_t kind) {
   const std::size_t bin = kind - InputCounts::kFirstBin;
   if (!usual.category_names.empty()) {
     return bin < usual.category_names.size() ? formats::in_quotes(usual.category_names[bin])
-                                             : "infrequent categories";
+                                             : "among a few infrequent categories";
   }
   const std::vector<float>& edges = usual.edges;
   return edges.empty() ? "usual"

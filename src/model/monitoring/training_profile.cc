@@ -90,7 +90,8 @@ std::vector<std::uint32_t> most_frequent_indices(std::span<const std::uint64_t> 
   Rows indices = rows_from(0, rows.size());
   std::ranges::stable_sort(
       indices, std::greater(), [&](std::uint32_t index) { return rows[index]; });
-  indices.resize(std::min(indices.size(), ColumnProfile::kLastBin));
+  indices.resize(indices.size() <= ColumnProfile::kLastBin ? indices.size()
+                                                           : InputCounts::kBins / 2);
   return indices;
 }
 

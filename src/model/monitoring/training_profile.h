@@ -21,14 +21,16 @@ struct ColumnProfile {
   double minimum = -HUGE_VAL;
   double maximum = HUGE_VAL;
   std::vector<float> edges{};  ///< Up to kLastBin ascending thresholds, near the deciles.
-  /// Up to kLastBin frequent categories, as indices into the encoder's. The others share a last
-  /// bin.
+  /// Up to kLastBin frequent categories, as indices into the encoder's. The others are spread
+  /// over the remaining bins, so that a column that is stuck at one of them is noticed too.
   std::vector<std::uint32_t> categories{};
   std::vector<std::string> category_names{};  ///< Of these categories.
   /// The share of new rows that will have an unseen category, by the Good-Turing estimate.
   double unseen = 0;
 
   [[nodiscard]] bool has_range() const { return std::isfinite(minimum) && std::isfinite(maximum); }
+
+  [[nodiscard]] std::size_t shared_bins() const { return InputCounts::kBins - categories.size(); }
 
   /// Returns the InputCounts::Kind of a number. Clients may round numbers to floats, so this does
   /// too.
@@ -48,8 +50,9 @@ struct ColumnProfile {
   }
   /// Returns the InputCounts::Kind of the category or the class with this index.
   [[nodiscard]] std::size_t kind_of_category(std::size_t index) const {
-    return InputCounts::kFirstBin +
-           static_cast<std::size_t>(std::ranges::find(categories, index) - categories.begin());
+    const auto found = std::ranges::find(categories, index);
+    return InputCounts::kFirstBin + static_cast<std::size_t>(found - categories.begin()) +
+           (found == categories.end() ? index % shared_bins() : 0);
   }
 };
 
