@@ -23,8 +23,16 @@ void visit_fields(MaybeConst<RowSketch> auto& sketch, const auto& field) {
   field("chance_rate", sketch.chance_rate);
 }
 
+/// Leaves out dates, whose spelling depends on the file's format.
 std::vector<std::uint64_t> feature_hashes(const Signature& signature, const table::Table& table) {
-  return table::row_hashes(table, std::ranges::to<std::vector>(signature.used_columns()));
+  std::set<std::string> names = signature.used_columns();
+  for (const table::EncodedColumn& column : signature.encoder.columns()) {
+    if (const auto* const number = std::get_if<table::NumericInput>(&column.input);
+        number != nullptr && !number->date_format.empty()) {
+      names.erase(column.name);
+    }
+  }
+  return table::row_hashes(table, std::ranges::to<std::vector>(names));
 }
 
 std::uint32_t short_hash(std::uint64_t hash) { return static_cast<std::uint32_t>(hash >> 32U); }
