@@ -344,7 +344,8 @@ class AutoEstimator(BaseEstimator, ABC):
             parameters["monotone"] = {
                 _select_columns([column], table)[0]: directions.get(direction, direction)
                 for column, direction in monotone.items()
-            }
+                if direction != 0
+            } or None
         values = option_values(parameters)
         is_one_column = table is not None and table.shape[1] == 1
         is_one_text = is_text_list or (self.backbone is not None and is_one_column)

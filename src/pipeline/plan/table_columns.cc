@@ -1,5 +1,6 @@
 // Decides what each column is for, and how it is encoded.
 #include <algorithm>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -53,6 +54,7 @@ void choose_embedded_columns(Planning& planning) {
 void locate_monotone_columns(const Planning& planning, DataShape& shape) {
   const table::Encoder& encoder = planning.signature.encoder;
   const std::vector<std::string>& labels = planning.signature.labels;
+  std::set<std::string> seen;
   for (const auto& [given, direction] : planning.options.monotone) {
     if (labels.size() > 2) {
       throw invalid_option(
@@ -69,6 +71,10 @@ void locate_monotone_columns(const Planning& planning, DataShape& shape) {
       throw invalid_option("monotone",
                            "column " + formats::in_quotes(name) +
                                " is not a numeric feature; omit it, or code its order as numbers");
+    }
+    if (!seen.insert(name).second) {
+      throw invalid_option("monotone",
+                           "column " + formats::in_quotes(name) + " is named more than once");
     }
     const bool is_reversed = labels.size() == 2 && planning.positive_class == 0;
     ((direction > 0) != is_reversed ? shape.increasing_values : shape.decreasing_values)

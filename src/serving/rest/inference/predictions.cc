@@ -312,6 +312,7 @@ nlohmann::json records_of_split(const Call& call, nlohmann::json split) {
     for (std::size_t k = 0; k < names.size(); ++k) {
       record[names[k].get<std::string>()] = std::move(rows[n][k]);
     }
+    require_input(record.size() == names.size(), "'columns' has a name more than once");
     rows[n] = std::move(record);
   }
   return rows;
