@@ -26,9 +26,10 @@ SMALL = {"n_estimators": 2, "hidden_layer_sizes": (16,), "epochs": 20, "learning
 X, y = load_iris(return_X_y=True)
 
 EXPECTED_FAILURES = {
-    "check_sample_weight_equivalence_on_dense_data": (
+    f"check_sample_weight_equivalence_on_{kind}_data": (
         "rows are sampled by weight, which equals repeating them only in expectation"
-    ),
+    )
+    for kind in ("dense", "sparse")
 }
 
 

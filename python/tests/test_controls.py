@@ -84,6 +84,17 @@ def test_a_recipe_gives_one_model_in_every_interface(cluster, original):
     assert local.parameters_sha256_ == remote.parameters_sha256_ == fitted.parameters_sha256_
 
 
+def test_a_recipe_keeps_its_crosses(cluster):
+    random = np.random.default_rng(1)
+    origin, destination = random.integers(0, 12, (2, 3000))
+    fare = random.normal(0, 1, (12, 12))[origin, destination] + random.normal(0, 0.2, 3000)
+    table = pd.DataFrame({"origin": origin, "destination": destination, "fare": fare})
+    options = ["--as", "origin=category,destination=category", "--learners", "trees"]
+    _, first = train(cluster, table, *options, "--members", 2)
+    _, second = train(cluster, table, "--recipe-from", "m.safetensors")
+    assert second.crosses_ == first.crosses_ == ["destination × origin"]
+
+
 def test_a_recipe_reports_the_columns_that_changed(cluster, original):
     table = flats(300, seed=4).drop(columns="age").assign(lift=lambda t: t.floor % 2)
     table["area"] = np.where(table.area > 80, "large", "small")
@@ -91,6 +102,15 @@ def test_a_recipe_reports_the_columns_that_changed(cluster, original):
     changed = {w["column"] for w in report["table"]["warnings"] if w["code"] == "changed_column"}
     assert changed == {"age", "area"}
     assert [n["column"] for n in report["table"]["notes"] if n["code"] == "new_columns"] == ["lift"]
+
+
+@pytest.mark.parametrize("value", [np.nan, 1.0])
+def test_a_feature_outlasts_one_table_in_which_it_is_useless(cluster, original, value):
+    table = flats(200, seed=4)
+    report, _ = train(cluster, table.assign(area=value), "--recipe-from", "original.safetensors")
+    assert [w["column"] for w in report["table"]["warnings"]] == ["area"]
+    report, _ = train(cluster, table, "--recipe-from", "m.safetensors")
+    assert "area" in [column["name"] for column in report["table"]["columns"] if column["used"]]
 
 
 def test_a_model_without_a_recipe_is_refused(cluster):
@@ -151,7 +171,7 @@ def test_a_constraint_holds_exactly_for_the_model_and_its_export(cluster, label,
 
 def test_python_takes_a_constraint_as_scikit_learn_spells_it():
     table = flats(600)
-    for monotone in None, {"area": 1}:
+    for monotone in None, {"area": 1, "age": 0}:
         model = gradmill.AutoRegressor(learners="trees", monotone=monotone)
         model.fit(table[FEATURES], table.rent)
         assert (steps_along(model.predict, "area").min() < 0) == (monotone is None)
@@ -161,6 +181,7 @@ def test_python_takes_a_constraint_as_scikit_learn_spells_it():
     ("options", "message"),
     [
         ("--label rent --monotone district=increasing", "is not a numeric feature"),
+        ("--label rent --monotone area=increasing,1=decreasing", "more than once"),
         ("--label rent --monotone area=upwards", "increasing"),
         ("--label rent --monotone area=increasing --learners mlp", "cannot guarantee"),
         ("--label district --monotone area=increasing", "regression or two classes"),

@@ -96,8 +96,8 @@ def test_a_feature_widens_the_intervals_in_every_interface(cluster, options):
 def test_even_noise_or_few_rows_give_one_width(rows, sea_noise):
     table = deliveries(rows, sea_noise=sea_noise)
     model = gradmill.AutoRegressor(preset="fast").fit(table.iloc[:, :2], table.hours)
-    lower, upper = model.predict_interval(table.iloc[:, :2])
-    assert np.ptp(upper - lower) < 1e-9
+    _, upper = model.predict_interval(table.iloc[:, :2])
+    assert np.ptp(upper - model.predict(table.iloc[:, :2])) < 1e-9
 
 
 def edit_model_file(file, old, new):
@@ -117,15 +117,16 @@ def test_a_malformed_difficulty_model_is_refused(cluster, old, new):
         gradmill.load(file)
 
 
-def test_half_width_is_the_residual_of_conformal_rank(cluster):
+def test_the_upper_bound_is_the_residual_of_conformal_rank(cluster):
     model, held = train_locally(cluster, ROUNDS), sales(50, seed=2)
     predicted = model.predict(held[["area"]])
-    residuals = np.sort(np.abs(held.revenue - predicted))
-    for coverage, rank in ((0.56, 29), (0.9, 46), (0.901, 47), (0.98, 50)):
+    residuals = np.sort(np.maximum(held.revenue - predicted, 0))
+    assert residuals[-1] > 0
+    for coverage, rank in ((0.56, 40), (0.88, 48), (0.881, 49), (0.96, 50)):
         _, upper = model.predict_interval(held[["area"]], coverage)
         np.testing.assert_allclose(upper - predicted, residuals[rank - 1], rtol=1e-5)
-    with pytest.raises(ValueError, match=r"too few held-out rows.*at most 0\.98"):
-        model.predict_interval(held[["area"]], 0.99)
+    with pytest.raises(ValueError, match=r"too few held-out rows.*at most 0\.96"):
+        model.predict_interval(held[["area"]], 0.97)
     for coverage in (0, 1, 90, np.nan):
         with pytest.raises(ValueError, match="must be above 0"):
             model.predict_interval(held[["area"]], coverage)

@@ -14,6 +14,7 @@ import numpy as np
 import pandas as pd
 import pytest
 from harness import Deployment
+from scipy.stats import entropy
 
 import gradmill
 
@@ -53,10 +54,10 @@ def test_a_default_training_fits_one_screen(machine):
     lines = screen(machine, f"train t.csv --label species --coordinator {machine.addresses}")
     assert len(lines) <= 20
     text = "\n".join(lines)
-    assert re.search(r"^CANDIDATE +ACCURACY +WEIGHT +TIME +FOLDS +KEPT EPOCH", text, re.M)
+    assert re.search(r"^CANDIDATE +LOG_LOSS +WEIGHT +TIME +FOLDS +KEPT EPOCH", text, re.M)
     assert "similar notes omitted" in text
-    majority = pd.read_csv(machine.directory / "t.csv").species.value_counts(normalize=True).max()
-    assert f"(cross-validated); a constant prediction scores {majority:.4f}" in text
+    shares = pd.read_csv(machine.directory / "t.csv").species.value_counts(normalize=True)
+    assert f"(cross-validated); a constant prediction scores {entropy(shares):.3f}" in text
     assert lines[-1] == "next: gradmill predict t@1 NEW_DATA"
 
     shown = []
@@ -101,6 +102,6 @@ def test_an_estimator_keeps_the_times():
     table = pd.read_csv(PENGUINS)[::3]
     model = gradmill.AutoClassifier("fast").fit(table.drop(columns="species"), table.species)
     board = pickle.loads(pickle.dumps(model)).leaderboard_
-    assert board[0]["score"] == board.score == model.metrics_["accuracy"] > board.baseline
+    assert board[0]["score"] == board.score == model.metrics_["log_loss"] < board.baseline
     assert pd.DataFrame(board).seconds.min() > 0
-    assert repr(board).split()[:5] == ["candidate", "learner", "accuracy", "weight", "seconds"]
+    assert repr(board).split()[:5] == ["candidate", "learner", "log_loss", "weight", "seconds"]

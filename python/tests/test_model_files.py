@@ -162,13 +162,10 @@ def test_a_leak_warning_stays_with_the_model(workspace):
     workspace.command("model import m.safetensors --model copy")
     for model in ("m@1", "m.safetensors", "copy@1"):
         shown = workspace.json(f"model show {model}")
-        assert not shown.get("aliases")
         assert shown["parameters_sha256"] == job["parameters_sha256"]
         assert "--ignore refund" in workspace.command(f"model show {model}").stdout
     assert (workspace.outputs("m@1", "d.csv") == workspace.outputs("m.safetensors", "d.csv")).all()
 
     workspace.command(f"{train} --ignore refund")
-    assert workspace.json("model show m@2")["aliases"] == ["champion"]
-    assert "target leak" in workspace.command("model promote m@1", code=2).stderr
-    workspace.command("model promote m@1 --force")
-    workspace.command("model promote m@2")
+    assert "target leak" in workspace.command("model promote m@2").stderr
+    assert "leaks the label" in workspace.command("model promote m@1").stderr

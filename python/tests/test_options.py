@@ -35,6 +35,9 @@ CASES = {
     "preset": ("fast", ENSEMBLE),
     "strategy": ("rounds", COMMON),
     "learners": (["mlp", "trees"], ENSEMBLE),
+    "recipe_from": ("earlier", {"label": "y"}),
+    "max_latency": ("3us", ENSEMBLE | {"members": 8}),
+    "monotone": ({"level": "increasing"}, {"label": "y", "members": 2, "learners": ["trees"]}),
     "metric": ("error", ROUNDS | {"rounds": 12, "validate_every": 1}),
     "hidden": ([3, 2], ENSEMBLE),
     "activation": ("tanh", ENSEMBLE),
@@ -151,6 +154,7 @@ def interfaces():
         started.json("model import text.safetensors --model sentiment")
         started.frame.to_csv(started.directory / "table.csv", index=False)
         started.store("table.csv")
+        started.cli(ENSEMBLE | {"model": "earlier"})
         yield started
 
 

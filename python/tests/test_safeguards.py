@@ -51,7 +51,7 @@ def warned(report, code):
     return [warning["column"] for warning in report["warnings"] if warning["code"] == code]
 
 
-@pytest.mark.parametrize("labels", [(0, 1), (False, True), ("No", "Yes")])
+@pytest.mark.parametrize("labels", [(0, 1), (False, True), ("No", "Yes"), ("-1", "+1")])
 def test_the_affirmative_class_is_positive_even_if_it_is_frequent(labels):
     table = loans(200, bias=1)
     model = gradmill.AutoClassifier(preset="fast").fit(table[FEATURES], np.take(labels, table.late))
@@ -96,6 +96,14 @@ def test_a_constant_is_refused_but_a_suspected_leak_is_not(cluster):
     assert promote(cluster, "gate@3").returncode == 0
 
 
+def test_a_suspected_leak_does_not_excuse_a_poor_score(cluster):
+    table, held = loans(400), loans(200, seed=2)
+    held.assign(debt=1 - held.late).to_csv(cluster.directory / "held.csv", index=False)
+    options = ["--validation", "held.csv", "--model", "excused"]
+    assert not train(cluster, table.assign(debt=table.late), *options, at=None)["champion"]
+    assert promote(cluster, "excused@1").returncode == 2
+
+
 def test_leaks_are_found_by_values_and_by_missingness(cluster):
     table, random = loans(800), np.random.default_rng(2)
     days = pd.Timestamp("2025-01-01") + pd.to_timedelta(random.integers(0, 700, 800), unit="D")
@@ -108,6 +116,26 @@ def test_leaks_are_found_by_values_and_by_missingness(cluster):
     strong = (table.late + random.normal(0, 0.45, 800)).round(3)
     report = run(cluster, "describe", table.assign(**leaks, strong=strong), "--label", "late")
     assert set(warned(report, "target_leakage")) == set(leaks)
+
+
+@pytest.mark.parametrize(
+    ("label", "rows", "bias", "wrong", "missing"),
+    [
+        ("late", 50, 0, 1, 0),
+        ("late", 1500, -6, 1, 0),
+        ("late", 500, 0, 0, 150),
+        ("income", 200, 0, 1, 0),
+        ("income", 1000, 0, 5, 0),
+        ("income", 1000, 0, 0, 50),
+    ],
+)
+def test_a_copy_with_exceptions_is_a_leak(cluster, label, rows, bias, wrong, missing):
+    table = loans(rows, bias=bias)
+    copy = table[label].astype(float)
+    copy[:wrong] = 1 - copy[:wrong]
+    copy[rows - missing :] = np.nan
+    report = run(cluster, "describe", table.assign(copy=copy), "--label", label)
+    assert warned(report, "target_leakage") == ["copy"]
 
 
 def post(server, body):
@@ -128,6 +156,18 @@ def test_a_server_and_a_batch_notice_a_stuck_column(cluster):
                 online = json.load(response)
             for report in online, run(cluster, "predict loans.safetensors", rows):
                 assert {(w["code"], w["column"] or "") for w in report["warnings"]} == expected
+
+
+@pytest.mark.parametrize("regions", [4, 300])
+def test_a_stuck_category_is_noticed(cluster, regions):
+    def table(rows, seed):
+        names = np.random.default_rng(seed + 9).integers(0, regions, rows)
+        return loans(rows, seed).assign(region=[f"r{name}" for name in names])
+
+    train(cluster, table(3000, 1), "--output", "regions.safetensors")
+    assert not run(cluster, "predict regions.safetensors", table(500, 2))["warnings"]
+    report = run(cluster, "predict regions.safetensors", table(500, 2).assign(region="r2"))
+    assert "'region': 100% of the values" in report["warnings"][0]["message"]
 
 
 def test_predict_warns_just_beyond_the_training_range(cluster):
@@ -191,6 +231,13 @@ def test_evaluate_recognises_training_rows(cluster):
     for table, expected in (known, 1), (pd.concat([new, known[:1000]]), 1), (new, 0):
         report = run(cluster, "evaluate known.safetensors", table[["late", *FEATURES]])
         assert len(warned(report, "training_rows")) == expected
+
+
+def test_training_rows_are_recognised_in_another_format(cluster):
+    table = loans(500).assign(day=pd.date_range("2024", periods=500))
+    train(cluster, table, "--label", "late", "--output", "dated.safetensors")
+    table.to_parquet(cluster.directory / "t.parquet")
+    assert warned(cluster.client("evaluate", "dated", "t.parquet", at=""), "training_rows")
 
 
 def test_an_interval_misses_a_skewed_target_equally_on_both_sides():

@@ -242,12 +242,12 @@ def test_promotion_weights_both_versions(tables):
     tables.write("held.csv", frame[300:])
     train = f"train {name}.csv --validation held.csv {SMALL}"
     tables.json(f"{train} --ignore w", local=False)
-    error = tables.json(f"{train} --sample-weight w", local=False)["validation_error"]
+    loss = tables.json(f"{train} --sample-weight w", local=False)["metrics"]["log_loss"]
     at = f"--coordinator {tables.addresses}"
     done = tables.run("gradmill", *shlex.split(f"model promote {name}@2 {options} {at}"))
     newer, older = map(float, re.findall(rf"([\d.]+) for {name}@", done.stdout + done.stderr)[:2])
-    assert newer == pytest.approx(1 - error, rel=1e-3)
-    assert older > 0.8
+    assert newer == pytest.approx(loss, rel=1e-3)
+    assert older < 0.6
     assert "ignoring sample weights" in tables.text(f"model show {name}@2 {at}")
 
 
@@ -328,10 +328,9 @@ def test_rejects_unusable_columns(tables, options, message):
 def test_leaky_version_keeps_its_warning_and_yields_to_an_honest_one(tables):
     frame = points()
     tables.write("loans.csv", frame.assign(sued=frame.a > frame.b, y=frame.a > frame.b))
-    assert not tables.json(f"train loans.csv {SMALL}", local=False)["champion"]
+    assert tables.json(f"train loans.csv {SMALL}", local=False)["champion"]
     assert "--ignore sued" in tables.text("model show m")
     assert "--ignore sued" in text_of(tables.json("model show loans@1", local=False)["warnings"][0])
-    tables.json("model promote loans@1 --force", local=False)
     tables.json(f"train loans.csv --ignore sued {SMALL}", local=False)
     assert tables.json("model promote loans@2", local=False)["to"] == 2
 

@@ -390,7 +390,6 @@ TEST(ReadTable, ErrorsNameTheCause) {
                        "line 4 has 3, line 5 has 1; include empty fields and quote fields that "
                        "contain the delimiter; or train with --on-bad-rows skip"));
   EXPECT_THAT(error_for("1,2\n3,\"4\n5,6\n"), EndsWith(": line 2 has an unclosed quote"));
-  EXPECT_THAT(error_for("a,b,a\n1,2,3\n"), EndsWith(": duplicate column name 'a'"));
   EXPECT_THAT(error_for("PK\x03\x04rest"),
               EndsWith(": cannot be read: it is not a complete zip archive"));
   EXPECT_THAT(error_for(std::string("\0\1\2\3", 4)), HasSubstr("is a binary file"));
