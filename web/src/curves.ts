@@ -9,10 +9,12 @@ export type Curve = Record<"epoch" | Measure, number>[];
 
 const mean = (values: number[]) => values.reduce((sum, value) => sum + value, 0) / values.length;
 
-/** Jobs report a score if the user chose a metric. */
-const hasScores = (job: Job) =>
-  job.finished.some(({ score, tasks }) => (tasks[0]?.curve[0]?.score ?? score) != null) ||
-  job.fits.some(({ curve }) => curve[0]?.score != null);
+/** The epochs of a fit have a score only if the user chose a metric, although the job's rounds may have one. */
+function hasScores(job: Job) {
+  const fits = [...job.finished.flatMap(({ tasks }) => tasks), ...job.fits];
+  const epochs = fits.flatMap(({ curve }) => curve.slice(0, 1));
+  return (epochs.length > 0 ? epochs : job.finished).some(({ score }) => score != null);
+}
 
 const reportedMetric = (job: Job) =>
   hasScores(job) ? job.metric_name : REGRESSION_METRICS.includes(job.metric_name) ? "rmse" : "error";

@@ -69,7 +69,7 @@ describe("the tutorial's story", () => {
     await upload("Upload validation table", "test.csv", csv(TEST));
     await page.waitForFunction((input) => input.value, await page.getByLabel("Validation data").elementHandle());
     await press("Promote");
-    await see("Version 2 is now the champion: accuracy on 115 rows");
+    await see("Version 2 is now the champion: log_loss on 115 rows");
     await card("Versions")
       .getByRole("row", { name: /penguins@2.*Roll back/ })
       .waitFor();
