@@ -24,12 +24,14 @@ def alarms(*command: str | Path) -> list[str]:
 
 def table_alarms(table: Path, label: str, task: str, scratch: Path) -> list[str]:
     model, batch = scratch / "model.safetensors", scratch / "batch.csv"
-    found = alarms("train", table / "train.csv.gz", "--label", label, "--preset", "fast", "--output", model,
+    found = alarms("train", next(table.glob("train.*")), "--label", label, "--preset", "fast", "--output", model,
                    "--task", "regression" if task == "regression" else "classification")
-    test = pd.read_csv(table / "test.csv.gz", dtype=str, keep_default_na=False, header=None)
-    rows = test.iloc[1:]
+    if (table / "test.parquet").exists():
+        rows = pd.read_parquet(table / "test.parquet")
+    else:
+        rows = pd.read_csv(table / "test.csv.gz", dtype=str, keep_default_na=False)
     for seed, size in enumerate([min(len(rows), 100_000), *(size for size in BATCH_ROWS if size < len(rows))]):
-        pd.concat([test.head(1), rows.sample(size, random_state=seed)]).to_csv(batch, index=False, header=False)
+        rows.sample(size, random_state=seed).to_csv(batch, index=False)
         found += [f"{size} rows: {message}" for message in alarms("predict", model, batch)]
     return found
 
