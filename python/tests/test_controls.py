@@ -4,9 +4,9 @@ import numpy as np
 import onnxruntime
 import pandas as pd
 import pytest
-from harness import Deployment
 
 import gradmill
+from one_node import cluster_fixture  # noqa: F401
 
 # The sweeps along a column are meant to leave the training data.
 pytestmark = pytest.mark.filterwarnings("ignore::gradmill.DiagnosticWarning")
@@ -30,15 +30,6 @@ def flats(rows, seed=1):
             "segment": np.where(rent > 110, "dear", "fair"),  # The first class is the positive one.
         }
     )
-
-
-@pytest.fixture(scope="module")
-def cluster():
-    with Deployment() as started:
-        started.add_coordinator("--state-dir", "state")
-        started.add_node(task_delay=None)
-        started.wait_for_nodes()
-        yield started
 
 
 def train(cluster, table, *options, output="m.safetensors", at=""):

@@ -6,9 +6,9 @@ from urllib.request import Request, urlopen
 import numpy as np
 import pandas as pd
 import pytest
-from harness import Deployment
 
 import gradmill
+from one_node import cluster_fixture  # noqa: F401
 
 FEATURES = ["debt", "income", "region"]
 
@@ -19,15 +19,6 @@ def loans(rows, seed=1, bias=0.0):
     risk = (debt - 9.5) / 3 - (income - 50) / 20 + bias + random.logistic(size=rows)
     region = random.choice(["north", "south", "west"], rows)
     return pd.DataFrame({"debt": debt, "income": income, "region": region, "late": 1 * (risk > 0)})
-
-
-@pytest.fixture(scope="module")
-def cluster():
-    with Deployment() as started:
-        started.add_coordinator("--state-dir", "state")
-        started.add_node(task_delay=None)
-        started.wait_for_nodes()
-        yield started
 
 
 def run(cluster, command, table, *options, at=""):

@@ -6,9 +6,10 @@ from pathlib import Path
 
 import pandas as pd
 import pytest
-from harness import Deployment, wait_until
+from harness import wait_until
 
 import gradmill
+from one_node import cluster_fixture  # noqa: F401
 
 ROOT = Path(__file__).resolve().parents[2]
 PENGUINS = pd.read_csv(ROOT / "data/penguins/penguins.csv")
@@ -16,15 +17,6 @@ TEST = PENGUINS[1::3]
 MORE = PENGUINS.drop(TEST.index).query("sex in ['female', 'male']")
 FIRST = MORE.query("sex == 'female'")
 KILOGRAMS = TEST.assign(body_mass_g=TEST.body_mass_g / 1000)
-
-
-@pytest.fixture(scope="module")
-def cluster():
-    with Deployment() as started:
-        started.add_coordinator("--state-dir", "state")
-        started.add_node(task_delay=None)
-        started.wait_for_nodes()
-        yield started
 
 
 def call(url, body=None):
