@@ -19,7 +19,8 @@ struct NetworkRecipe {
   enum Loss { kUsualLoss, kSquaredError, kOtherDeviance };
 
   std::vector<std::uint32_t> hidden = {128, 128};
-  /// The optimiser's steps on 1,000 rows, in batches of 64. They grow with the root of the rows.
+  /// The optimiser's steps on 1,000 rows, in batches of 64. They grow with the square root of
+  /// the number of rows.
   double steps = 1000;
   double epochs = 0;       ///< If positive, it replaces `steps`.
   double rate_factor = 2;  ///< Multiplies the standard learning rate.
