@@ -257,17 +257,6 @@ std::vector<std::string> stored_lines(const formats::ModelFile& model, const std
   return {};
 }
 
-std::string unstable_training_warning(double last, double best, bool keeps_best) {
-  return encoded_warning(
-      "unstable_training",
-      "training ended far worse than its best round: final validation error " + rounded_text(last) +
-          ", best " + rounded_text(best) + (keeps_best ? " (the best round is kept)" : ""),
-      keeps_best
-          ? Remedy{.option = "learning_rate", .advice = "a smaller {} may help"}
-          : Remedy{.option = "early_stop",
-                   .advice = "use {} to keep the best round; a smaller learning rate may help"});
-}
-
 }  // namespace
 
 std::vector<std::string> labels_of(const JobSpecification& specification) {
@@ -414,11 +403,10 @@ Metrics baseline_metrics(const JobSpecification& specification, const ml::Scores
 
 namespace {
 
-/// Like quality_warning(), but takes the scores at face value.
-std::string score_warning(const JobSpecification& specification,
-                          const ml::Scores& scores,
-                          const Metrics& metrics,
-                          std::span<const double> errors) {
+/// Returns a warning unless the model clearly beats a constant prediction.
+std::string baseline_warning(const JobSpecification& specification,
+                             const ml::Scores& scores,
+                             const Metrics& metrics) {
   const TrainingPlan& plan = specification.training();
   const RoundsPlan* const rounds = specification.rounds();
   const ml::Problem problem = specification.learner()->problem();
@@ -439,14 +427,6 @@ std::string score_warning(const JobSpecification& specification,
   }
   if (baseline_error == 0) {
     return "";  // No model can beat the baseline on constant validation labels.
-  }
-  constexpr double kFar = 0.2;  // Tolerated deterioration, as a fraction of the baseline error.
-  const auto best = std::min_element(errors.begin(), errors.end());
-  if (rounds != nullptr && (plan.metric.empty() || !rounds->takes_best_round()) &&
-      !errors.empty() &&
-      errors.back() - *best > kFar * std::max(baseline_error, *best) +
-                                  chance_margin(error, baseline_error, scores.rows())) {
-    return unstable_training_warning(errors.back(), *best, rounds->takes_best_round());
   }
   const Metric& asked = metric_by_name(metric_name(specification), specification.objective());
   if (!has_classes && !value_of(asked, baseline) && beats_every_constant(asked, scores)) {
@@ -484,13 +464,52 @@ std::string score_warning(const JobSpecification& specification,
       baseline_error);
 }
 
+/// Returns a warning with `code` if training in rounds has ended far worse than its best round.
+std::string instability_warning(const char* code,
+                                const JobSpecification& specification,
+                                const ml::Scores& scores,
+                                std::span<const double> errors) {
+  constexpr double kFar = 0.2;  // Tolerated deterioration, as a fraction of the baseline error.
+  const RoundsPlan* const rounds = specification.rounds();
+  if (rounds == nullptr || errors.empty() ||
+      (rounds->takes_best_round() && !rounds->metric.empty())) {
+    return "";
+  }
+  const Metric& error = metric_by_name("", specification.objective());
+  const double baseline = value_of(error, baseline_metrics(specification, scores)).value_or(0);
+  const double best = std::ranges::min(errors);
+  const bool is_far_worse =
+      errors.back() - best >
+      kFar * std::max(baseline, best) + chance_margin(error, baseline, scores.rows());
+  if (baseline == 0 || !is_far_worse) {
+    return "";
+  }
+  const bool keeps_best = rounds->takes_best_round();
+  return encoded_warning(
+      code,
+      "training ended far worse than its best round: final validation error " +
+          rounded_text(errors.back()) + ", best " + rounded_text(best) +
+          (keeps_best ? " (the best round is kept)" : ""),
+      keeps_best
+          ? Remedy{.option = "learning_rate", .advice = "a smaller {} may help"}
+          : Remedy{.option = "early_stop",
+                   .advice = "use {} to keep the best round; a smaller learning rate may help"});
+}
+
 }  // namespace
 
 std::string quality_warning(const JobSpecification& specification,
                             const ml::Scores& scores,
                             const Metrics& metrics,
                             std::span<const double> errors) {
-  const std::string warning = score_warning(specification, scores, metrics, errors);
+  const std::string warning = baseline_warning(specification, scores, metrics);
+  // Instability explains a poor score better, but the promotion rule must still recognise it.
+  const bool is_poor = !warning.empty() && decode_diagnostic(warning).code == kPoorModelCode;
+  if (std::string unstable = instability_warning(
+          is_poor ? kPoorModelCode : "unstable_training", specification, scores, errors);
+      !unstable.empty()) {
+    return unstable;
+  }
   return warning.empty() && specification.training().table.suspects_leak
              ? unreliable_score_warning()
              : warning;

@@ -114,6 +114,11 @@ TEST(QualityWarning, ReportsDeteriorationButNotNoise) {
   EXPECT_EQ(warning_with(2, "", {0.3, 0.02, 0.05}), "");
 }
 
+TEST(QualityWarning, InstabilityDoesNotHideAPoorModel) {
+  EXPECT_EQ(decode_diagnostic(warning_with(2, "", {0.3, 0.02, 0.5})).code, "unstable_training");
+  EXPECT_EQ(decode_diagnostic(warning_with(50, "", {0.3, 0.02, 0.5})).code, "poor_model");
+}
+
 /// Returns the warning for a model that predicts the class `constant` for all of 1000 rows, but
 /// whose probabilities rank the `positives` rows with the given AUC.
 std::string warning_for_auc(int positives, double auc, std::uint32_t constant = 0) {
