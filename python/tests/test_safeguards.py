@@ -61,6 +61,17 @@ def test_retraining_keeps_the_positive_class(cluster, at):
     assert positive_class(1, "fresh") == "paid"
 
 
+def test_every_promotion_warns_if_the_positive_class_changes(cluster):
+    table = loans(300).replace({"late": {0: "paid", 1: "overdue"}})
+    for label in "paid", "overdue", "paid":
+        train(cluster, table, "--model", "flipped", "--positive-class", label, at=None)
+    loans(300, seed=2).replace({"late": {0: "paid", 1: "overdue"}}).to_csv(
+        cluster.directory / "new.csv", index=False
+    )
+    for arguments in ["flipped@2", "--force"], ["flipped@3", "--validation", "new.csv"]:
+        assert "the positive class changes" in promote(cluster, *arguments).stderr
+
+
 def test_a_rare_event_is_promoted_by_the_metric_that_selected_it(cluster):
     table = loans(6000, bias=-5.5)
     table["income"] -= 12 * table.late  # A weaker signal, which the second version keeps.
@@ -147,6 +158,21 @@ def test_a_server_and_a_batch_notice_a_stuck_column(cluster):
                 online = json.load(response)
             for report in online, run(cluster, "predict loans.safetensors", rows):
                 assert {(w["code"], w["column"] or "") for w in report["warnings"]} == expected
+
+
+def test_prediction_jobs_notice_drifting_predictions(cluster):
+    train(cluster, loans(2000), "--model", "drifting", at=None)
+    table = cluster.directory / "stuck.csv"
+    loans(600, seed=2)[FEATURES].assign(debt=0).to_csv(table, index=False)
+    client = gradmill.Client(cluster.addresses)
+    with pytest.warns(gradmill.DiagnosticWarning, match="'debt'"):
+        job = client.submit_prediction("drifting", table, "store:stuck-predictions.csv")
+    assert warned(client.wait_for_job(job), "prediction_drift")
+    command = ["gradmill", "job", "submit", "predict", "--model", "drifting", "--data", table]
+    command += ["--output", "p.csv"]
+    assert (
+        "of the predictions" in cluster.run(*command, GRADMILL_COORDINATOR=cluster.addresses).stderr
+    )
 
 
 @pytest.mark.parametrize("regions", [4, 300])

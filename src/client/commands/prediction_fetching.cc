@@ -26,6 +26,8 @@
 #include "client/report/output_file.h"
 #include "client/request/program_name.h"
 #include "client/request/store_path.h"
+#include "model/monitoring/drift.h"
+#include "model/monitoring/input_counts.h"
 #include "pipeline/predict/class_decision.h"
 #include "pipeline/predict/stored_output.h"
 #include "wire/description.h"
@@ -67,17 +69,6 @@ JobPredictions find_predictions(CoordinatorClient& link,
           [](const auto& update) { return update.ended || update.rows > 0; }),
       request,
       model);
-}
-
-/// Returns the column names of a model's training table, or generic names if the model was deleted.
-table::Header header_of(const ServedModel& model, CoordinatorClient& link) try {
-  return (model.has_encoder ? signature_of(link, model) : model::Signature::plain(model))
-      .encoder.header();
-} catch (const Error& error) {
-  if (error.code() != ErrorCode::kNotFound) {
-    throw;
-  }
-  return model::Signature::plain(model).encoder.header();
 }
 
 /// Downloads a job's passed-through columns. They are input data, which viewers may not read.
@@ -127,15 +118,12 @@ std::optional<Fetched> fetch(const wire::JobStatus& job,
   if (plan.row_details) {
     options.details = fetch_row_details(*plan.row_details, options.rows, link, console);
   }
-  const bool names_targets = options.format == pipeline::OutputFormat::kCsv ||
-                             options.format == pipeline::OutputFormat::kParquet ||
-                             model.layout.target_count > 1;
-  const pipeline::OutputNames names(
-      model,
-      names_targets ? header_of(model, link) : model::Signature::plain(model).encoder.header());
+  const model::Signature signature = signature_of(link, model);
+  const pipeline::OutputNames names(model, signature.encoder.header());
   options.is_for_terminal = console.is_out_terminal && request.output.empty();
   pipeline::PredictionWriter writer(
       names, std::move(options), prediction_sink(request.output, file, console));
+  InputCounts::Column predicted{};
   std::string last_notice;
   for (bool ended = false; !ended;) {
     if (console.interrupted) {
@@ -146,6 +134,8 @@ std::optional<Fetched> fetch(const wire::JobStatus& job,
     if (pipeline::takes_items(model) && update.names.size() != update.rows) {
       throw mismatched_response();
     }
+    model::count_predictions(
+        signature.training.prediction, update.predictions.view(model.layout), predicted);
     if (threshold) {
       threshold->apply(update.predictions, model.layout);
     }
@@ -162,9 +152,11 @@ std::optional<Fetched> fetch(const wire::JobStatus& job,
   // The job has measured the model's own decision.
   const std::optional<double> accuracy =
       threshold ? std::nullopt : fetch_accuracy(job.job_id, link);
-  writer.finish(writer.warnings(),
-                metric_members(accuracy ? Metrics{{"accuracy", *accuracy}} : Metrics()));
-  console.warn(writer.warnings());
+  Diagnostics drift;
+  model::add_prediction_drift_warning(signature.training, predicted, "", drift);
+  const Diagnostics warnings = writer.warnings(drift);
+  writer.finish(warnings, metric_members(accuracy ? Metrics{{"accuracy", *accuracy}} : Metrics()));
+  console.warn(warnings);
   return Fetched{writer.rows(), accuracy, writer.errors()};
 }
 

@@ -8,6 +8,8 @@
 #include "base/plain_text.h"
 #include "base/stop.h"
 #include "model/formats/item_shard.h"
+#include "model/monitoring/drift.h"
+#include "model/monitoring/input_counts.h"
 #include "pipeline/predict/class_decision.h"
 #include "pipeline/predict/prediction_input.h"
 #include "table/table_codec.h"
@@ -166,16 +168,18 @@ PredictionFile write_stored_output(const JobSpecification& specification,
   if (output.interval) {
     options.intervals.emplace(model_file(), *output.interval);
   }
-  const OutputNames names(model,
-                          (model.has_encoder ? model::Signature::of(model_file(), "the model")
-                                             : model::Signature::plain(model))
-                              .encoder.header());
+  const model::Signature signature = model.has_encoder
+                                         ? model::Signature::of(model_file(), "the model")
+                                         : model::Signature::plain(model);
+  const OutputNames names(model, signature.encoder.header());
   const std::optional<Threshold> threshold = Threshold::parse(output.threshold, model);
   ItemNameReader item_names(specification.shards, load);
   PredictionFile file = {{}, options.format == OutputFormat::kParquet, errors, {}};
   file.chunks = write_chunks(keep, [&](const PredictionWriter::Sink& sink) {
     PredictionWriter writer(names, options, sink);
+    InputCounts::Column predicted{};
     for_each_part([&](const PredictionsView& part) {
+      model::count_predictions(signature.training.prediction, part, predicted);
       Predictions decided = copy_of(part);
       if (threshold) {
         threshold->apply(decided, model.layout);
@@ -183,7 +187,9 @@ PredictionFile write_stored_output(const JobSpecification& specification,
       writer.write(decided.view(model.layout),
                    item_names.next(options.has_names ? part.rows() : 0));
     });
-    file.warnings = writer.warnings();
+    Diagnostics drift;
+    model::add_prediction_drift_warning(signature.training, predicted, "", drift);
+    file.warnings = writer.warnings(drift);
     if (errors == options.rows) {
       throw invalid_input(file.warnings.back());
     }
