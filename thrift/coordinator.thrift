@@ -146,7 +146,7 @@ struct Leaderboard {
   5: list<LeaderboardEntry> candidates, // At most 32, sorted by weight, folds and score.
   6: optional double latency,           // The estimated seconds to predict one row on one core.
   7: optional double unlimited_latency, // With max_latency, the latency without that limit.
-  8: optional double unlimited_score    // With max_latency, the score without that limit.
+  8: optional double loss_increase      // With max_latency, the share of the loss that it adds.
 }
 
 /** The current status of a job. */

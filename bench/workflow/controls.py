@@ -1,8 +1,8 @@
 """Measures --recipe-from and --max-latency against the default, on one thread.
 
 The recipe is retrained on the same rows with another seed, so that its loss shows the noise. The latency limit is a
-tenth of the default's estimate. Losses are the log loss or RMSE on the test rows. "nan" means that no candidate fits
-the limit; the means omit those tables.
+tenth of the default's estimate. Losses are the log loss or RMSE on the test rows. The stated loss is the
+estimate in the summary. "nan" means that no candidate fits the limit; the means omit those tables.
 """
 import argparse
 import json
@@ -18,8 +18,8 @@ import pandas as pd
 from bench.common.processes import BIN, Failed, run, values
 from bench.common.tables import aligned
 
-HEADINGS = ["table", "recipe CPU", "recipe loss", "default us", "over estimate", "limited loss", "limited us",
-            "over limit"]
+HEADINGS = ["table", "recipe CPU", "recipe loss", "default us", "over estimate", "limited loss", "stated loss",
+            "limited us", "over limit"]
 
 
 def train(table: Path, model: Path, *options: str) -> float:
@@ -54,11 +54,13 @@ def measure(table: Path, label: str, task: str, scratch: Path) -> list[float]:
     try:
         train(table, limited, *target, "--max-latency", f"{limit:.2f}us")
     except Failed as error:
-        if "the cheapest candidate needs" not in str(error):
+        if "the fastest candidate needs" not in str(error):
             raise
-        return [*numbers, math.nan, math.nan, math.nan]
+        return [*numbers, *[math.nan] * 4]
     measured = latency(table, limited)["measured"]
-    return [*numbers, test_loss(table, limited) / loss, measured, measured / limit]
+    shown = json.loads(run([BIN / "gradmill", "model", "show", limited, "--format", "json"]).stdout)
+    stated = 1 + shown["leaderboard"]["loss_increase"]
+    return [*numbers, test_loss(table, limited) / loss, stated, measured, measured / limit]
 
 
 def main() -> None:

@@ -36,9 +36,10 @@ struct Leaderboard {
   std::vector<LeaderboardEntry> candidates{};
   /// The estimated seconds that an ensemble needs to predict one row of a table on one core.
   std::optional<double> latency{};
-  // With the option max_latency, these describe the model that would have resulted without it.
+  /// With the option max_latency, the latency that the model would have without it.
   std::optional<double> unlimited_latency{};
-  std::optional<double> unlimited_score{};
+  /// With the option max_latency, its estimated cost: 0.05 means a 5 % higher log loss or RMSE.
+  std::optional<double> loss_increase{};
 };
 
 }  // namespace gradmill

@@ -28,8 +28,10 @@ class Leaderboard(list[dict[str, Any]]):
         The scores of the whole model and of a constant prediction.
     latency : float or None
         The estimated seconds to predict one row on one core.
-    unlimited_latency, unlimited_score : float or None
-        With `max_latency`, the latency and the score that the model would have without the limit.
+    unlimited_latency : float or None
+        With `max_latency`, the latency that the model would have without the limit.
+    loss_increase : float or None
+        With `max_latency`, its estimated cost: 0.05 means a 5 % higher log loss or RMSE.
     """
 
     def __init__(self, board: _core.Leaderboard) -> None:
@@ -40,7 +42,7 @@ class Leaderboard(list[dict[str, Any]]):
         self.baseline = board.baseline
         self.latency = board.latency
         self.unlimited_latency = board.unlimited_latency
-        self.unlimited_score = board.unlimited_score
+        self.loss_increase = board.loss_increase
 
     def __repr__(self) -> str:
         columns = []
@@ -54,10 +56,10 @@ class Leaderboard(list[dict[str, Any]]):
         if self.score is not None and self.baseline is not None:
             score, baseline = map(_FORMATS["score"], (self.score, self.baseline))
             lines.append(f"{self.metric} {score}; a constant prediction scores {baseline}")
-        if self.latency and self.unlimited_latency and self.unlimited_score is not None:
+        if self.latency and self.unlimited_latency and self.loss_increase is not None:
             lines.append(
-                f"about {self.latency * 1e6:.0f} us per row; without the limit, "
-                f"{self.unlimited_latency * 1e6:.0f} us and "
-                f"{self.metric} {_FORMATS['score'](self.unlimited_score)}"
+                f"about {self.latency * 1e6:.0f} us per row instead of "
+                f"{self.unlimited_latency * 1e6:.0f} us; "
+                f"the limit raises the loss by about {self.loss_increase:.1%}"
             )
         return "\n".join(lines) or "[]"

@@ -42,7 +42,7 @@ void bind_leaderboard(nanobind::module_& module) {
       .def_ro("baseline", &Leaderboard::baseline)
       .def_ro("latency", &Leaderboard::latency)
       .def_ro("unlimited_latency", &Leaderboard::unlimited_latency)
-      .def_ro("unlimited_score", &Leaderboard::unlimited_score)
+      .def_ro("loss_increase", &Leaderboard::loss_increase)
       .def_ro("candidates", &Leaderboard::candidates);
 }
 

@@ -117,15 +117,24 @@ def test_a_latency_limit_holds_and_reports_its_cost(cluster, original):
     _, local = train(cluster, flats(500), *options)
     board = local.leaderboard_
     assert board.latency <= limit < board.unlimited_latency
-    assert board.score < 1.3 * board.unlimited_score
+    assert 0 < board.loss_increase < 0.3
     _, remote = train(cluster, flats(500), *options, output="r.safetensors", at=None)
     assert remote.parameters_sha256_ == local.parameters_sha256_
-    assert "without the limit" in cluster.run("gradmill", "train", "t.csv", *options).stderr
+    assert (
+        "the limit raises the rmse by" in cluster.run("gradmill", "train", "t.csv", *options).stderr
+    )
+
+
+def test_a_latency_limit_shrinks_networks():
+    table = flats(500)
+    model = gradmill.AutoRegressor(learners="mlp", max_latency="1.5us")
+    assert model.fit(table[FEATURES], table.rent).leaderboard_.latency <= 1.5e-6
+    assert model.leaderboard_.score < model.leaderboard_.baseline / 2
 
 
 def test_an_impossible_latency_limit_is_refused(cluster):
     options = ["--label", "rent", "--hidden", "512,512", "--max-latency", "2us"]
-    assert "the cheapest candidate needs" in refusal(cluster, flats(100), *options)
+    assert "the fastest candidate needs" in refusal(cluster, flats(100), *options)
 
 
 def steps_along(predict, column):

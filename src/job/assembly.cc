@@ -86,21 +86,11 @@ std::string held_out_rows(std::string_view shard, std::uint32_t fold, std::uint3
   return bytes;
 }
 
-/// Returns the first member of each weighted candidate. They all have equally many.
-std::vector<ml::WeightedMember> first_members(const evaluation::TrainedMembers& trained) {
-  const auto candidates = static_cast<std::size_t>(std::ranges::count_if(
-      trained.selection.candidates, [](const auto& result) { return result.weight > 0; }));
-  std::vector<ml::WeightedMember> first;
-  for (std::size_t n = 0; n < candidates; ++n) {
-    first.push_back(trained.members[n * trained.members.size() / candidates]);
-  }
-  return first;
-}
-
 /// Stores the importance of a table model's columns, from validation rows if the job has any.
 void store_importance(formats::ModelFile& file,
                       const JobSpecification& specification,
-                      const evaluation::TrainedMembers& trained,
+                      std::span<const Blob> results,
+                      const ml::Selection& selection,
                       const BlobLoader& load,
                       const std::stop_token& stop) {
   // With this many rows, a candidate's members are so similar that one can stand for all.
@@ -111,9 +101,10 @@ void store_importance(formats::ModelFile& file,
   }
   const Blob shard = load((validation.empty() ? specification.shards : validation).front());
   formats::ModelFile measured = {file.problem, file.members, file.metadata, {}, file.crosses};
-  if (specification.ensemble() != nullptr && specification.ensemble()->portfolio.latency_max == 0 &&
+  if (specification.ensemble() != nullptr &&
       formats::view_shard(*shard.bytes).rows >= kRowsOfSimilarMembers) {
-    measured.members = first_members(trained);
+    measured.members = ml::first_members(
+        specification.ensemble()->portfolio, evaluation::fit_records(results), selection);
   }
   std::string held_out;
   if (validation.empty() && file.crosses != nullptr) {
@@ -231,7 +222,7 @@ AssembledModel assemble_model(const TrainingOutputs& outputs,
   file.metadata["parameters_sha256"] = formats::parameters_digest(file).hex();
   file.metadata[evaluation::kPlotsKey] = evaluated.plots;
   store_prediction_profile(file, evaluated.confusions);
-  store_importance(file, specification, trained, load, stop);
+  store_importance(file, specification, results, trained.selection, load, stop);
   AssembledModel model = {
       std::move(file), outcome.metrics, std::move(evaluated.confusions), evaluated.quality_warning};
   add_leaderboard(model, evaluated.leaderboard, outputs);

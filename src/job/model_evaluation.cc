@@ -2,6 +2,7 @@
 
 #include "base/binary_codec.h"
 #include "ml/latency.h"
+#include "model/evaluation/latency_cost.h"
 #include "model/evaluation/leaderboard.h"
 #include "model/evaluation/measurement.h"
 #include "model/evaluation/plots.h"
@@ -39,13 +40,10 @@ void add_latency(Leaderboard& board,
   }
   board.latency = ml::model_latency(plan->portfolio.problem(), trained.members);
   if (plan->portfolio.latency_max > 0) {
-    JobSpecification unlimited = specification;
-    unlimited.ensemble()->portfolio.latency_max = 0;
-    const evaluation::TrainedMembers all = evaluation::trained_members(unlimited, results);
-    board.unlimited_latency = ml::model_latency(plan->portfolio.problem(), all.members);
-    board.unlimited_score =
-        value_of(metric_by_name(board.metric, specification.objective()),
-                 evaluation::measure(unlimited, all, load, stop).scores.metrics());
+    const evaluation::LatencyCost cost =
+        evaluation::latency_cost(specification, results, load, stop);
+    board.unlimited_latency = cost.unlimited_latency;
+    board.loss_increase = cost.loss_increase;
   }
 }
 

@@ -24,7 +24,7 @@ void visit_fields(MaybeConst<Leaderboard> auto& board, const auto& field) {
   field("candidates", board.candidates);
   field("latency", board.latency);
   field("unlimited_latency", board.unlimited_latency);
-  field("unlimited_score", board.unlimited_score);
+  field("loss_increase", board.loss_increase);
 }
 
 std::string encode_leaderboard(const Leaderboard& board) {

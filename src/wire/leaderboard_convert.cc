@@ -19,9 +19,9 @@ Leaderboard to_wire(const gradmill::Leaderboard& board) {
   if (board.latency) {
     to.__set_latency(*board.latency);
   }
-  if (board.unlimited_latency && board.unlimited_score) {
+  if (board.unlimited_latency && board.loss_increase) {
     to.__set_unlimited_latency(*board.unlimited_latency);
-    to.__set_unlimited_score(*board.unlimited_score);
+    to.__set_loss_increase(*board.loss_increase);
   }
   for (const gradmill::LeaderboardEntry& entry : board.candidates) {
     LeaderboardEntry& row = to.candidates.emplace_back();

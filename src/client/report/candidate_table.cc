@@ -11,6 +11,7 @@
 #include "base/plain_text.h"
 #include "client/report/formatting.h"
 #include "client/report/table.h"
+#include "ml/metrics/metric.h"
 
 namespace gradmill::client {
 
@@ -48,12 +49,14 @@ std::string latency_text(const wire::Leaderboard& board) {
     return "";
   }
   std::string text = fmt::format("about {:.0f}us per row", std::ceil(board.latency * 1e6));
-  if (board.__isset.unlimited_score) {
-    // Cross-validation cannot show the gain from averaging more members of one candidate.
-    text += fmt::format("; without the limit, {:.0f}us and {} {} or better",
+  if (board.__isset.loss_increase) {
+    const bool is_regression = std::ranges::any_of(kMetrics, [&](const Metric& metric) {
+      return metric.name == board.metric && !ml::has_classes(metric.objective);
+    });
+    text += fmt::format(" instead of {:.0f}us; the limit raises the {} by about {:.1f} %",
                         std::ceil(board.unlimited_latency * 1e6),
-                        plain_line(board.metric),
-                        score_text(board.unlimited_score));
+                        is_regression ? "rmse" : "log_loss",
+                        100 * board.loss_increase);
   }
   return text;
 }

@@ -69,7 +69,7 @@ void write_scores(const FollowedJob& job, const Console& console) {
     console.err << '\n';
     console.print_line(verdict_text(board));
     console.print_line(other_scores_text(metrics, board.metric));
-    if (board.__isset.unlimited_score) {
+    if (board.__isset.loss_increase) {
       console.print_line(latency_text(board));
     }
   } else if (!metrics.empty()) {

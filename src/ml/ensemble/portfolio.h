@@ -112,6 +112,12 @@ struct Selection {
                                                             std::span<const FitRecord> done,
                                                             const Selection& selection);
 
+/// Like assemble_ensemble(), with only the first member of each candidate. Out-of-fold predictions
+/// are those of such a model.
+[[nodiscard]] std::vector<WeightedMember> first_members(const Portfolio& portfolio,
+                                                        std::span<const FitRecord> done,
+                                                        const Selection& selection);
+
 /// Returns an upper bound on the summed FitCost::work of a job, whichever candidates it selects.
 [[nodiscard]] double job_work_max(const Portfolio& portfolio, std::uint64_t rows);
 

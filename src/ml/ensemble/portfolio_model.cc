@@ -31,6 +31,32 @@ std::vector<std::uint32_t> most_trained_candidates(const CompletedFits& history)
   return leaders;
 }
 
+/// Returns the members of each candidate that has weight.
+std::vector<std::vector<WeightedMember>> members_by_candidate(const Portfolio& portfolio,
+                                                              std::span<const FitRecord> done,
+                                                              const Selection& selection) {
+  const CompletedFits history(portfolio, done);
+  std::vector<std::vector<WeightedMember>> candidates;
+  for (const CandidateResult& result : selection.candidates) {
+    if (result.weight == 0) {
+      continue;
+    }
+    const LearnerPtr learner = portfolio.candidate(result.candidate);
+    const CandidateFits& fits = history.candidates().at(result.candidate);
+    HeldOut of_refits = pooled_folds(fits.refits);
+    const double inverse_temperature =
+        has_classes(portfolio.problem().objective) && !of_refits.rows.empty()
+            ? calibrate(of_refits)
+            : result.inverse_temperature;
+    std::vector<WeightedMember>& members = candidates.emplace_back();
+    for (const FitRecord* fit : fits.members()) {
+      // All weighted candidates have equally many members.
+      members.push_back({learner->member(fit->parameters, inverse_temperature), result.weight});
+    }
+  }
+  return candidates;
+}
+
 /// Keeps the first member of each candidate, and spends the `seconds` that remain on the members
 /// that remove the most variance per second. With k members, a candidate of weight w adds a
 /// variance proportional to w^2 / k.
@@ -100,29 +126,21 @@ Selection select_ensemble(const Portfolio& portfolio, std::span<const FitRecord>
 std::vector<WeightedMember> assemble_ensemble(const Portfolio& portfolio,
                                               std::span<const FitRecord> done,
                                               const Selection& selection) {
-  const CompletedFits history(portfolio, done);
-  std::vector<std::vector<WeightedMember>> candidates;
-  for (const CandidateResult& result : selection.candidates) {
-    if (result.weight == 0) {
-      continue;
-    }
-    const LearnerPtr learner = portfolio.candidate(result.candidate);
-    const CandidateFits& fits = history.candidates().at(result.candidate);
-    HeldOut of_refits = pooled_folds(fits.refits);
-    const double inverse_temperature =
-        has_classes(portfolio.problem().objective) && !of_refits.rows.empty()
-            ? calibrate(of_refits)
-            : result.inverse_temperature;
-    std::vector<WeightedMember>& members = candidates.emplace_back();
-    for (const FitRecord* fit : fits.members()) {
-      // All weighted candidates have equally many members.
-      members.push_back({learner->member(fit->parameters, inverse_temperature), result.weight});
-    }
-  }
+  std::vector candidates = members_by_candidate(portfolio, done, selection);
   if (portfolio.latency_max > 0) {
     keep_affordable_members(candidates, portfolio.latency_max - base_latency(portfolio.problem()));
   }
   return std::ranges::to<std::vector>(std::views::join(candidates));
+}
+
+std::vector<WeightedMember> first_members(const Portfolio& portfolio,
+                                          std::span<const FitRecord> done,
+                                          const Selection& selection) {
+  std::vector<WeightedMember> first;
+  for (const auto& members : members_by_candidate(portfolio, done, selection)) {
+    first.push_back(members.front());
+  }
+  return first;
 }
 
 }  // namespace gradmill::ml

@@ -294,7 +294,7 @@ std::vector<Option> recipe_rows() {
       {.name = "max_latency",
        .type = OptionType::kDuration,
        .range = {0.001, kMillisecondsMax},
-       .help = "keep only as many members as can predict one row in this time, e.g. 20us",
+       .help = "train a model that predicts one row in this time, e.g. 20us",
        .scopes = {&scope::kTables, &scope::kEnsemble},
        .excludes = "backbone",
        .store = [](Target to, Value value) { to.max_latency = value.duration().count() / 1000; }},

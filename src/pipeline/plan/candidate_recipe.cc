@@ -73,7 +73,7 @@ Candidate Candidate::from_text(std::string_view text) try {
   if (object.at("learner") == "trees") {
     TreeRecipe& trees = candidate.recipe.emplace<TreeRecipe>();
     JsonMapping::read(object, trees);
-    is_valid = is_valid && trees.rounds_factor >= 0.1 && trees.rounds_factor <= 100;
+    is_valid = is_valid && trees.rounds_factor >= 0.01 && trees.rounds_factor <= 100;
   } else {
     NetworkRecipe& network = candidate.recipe.emplace<NetworkRecipe>(NetworkRecipe{.hidden = {}});
     JsonMapping::read(object, network);

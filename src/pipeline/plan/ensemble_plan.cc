@@ -6,6 +6,7 @@
 #include "pipeline/plan/candidates.h"
 #include "pipeline/plan/head_recipe.h"
 #include "pipeline/plan/held_out_folds.h"
+#include "pipeline/plan/latency_limit.h"
 #include "pipeline/plan/learners.h"
 #include "pipeline/plan/planning.h"
 #include "pipeline/plan/row_split.h"

@@ -1,7 +1,6 @@
 #include "pipeline/plan/learners.h"
 
 #include <algorithm>
-#include <cmath>
 #include <optional>
 #include <utility>
 
@@ -10,7 +9,6 @@
 #include "base/error.h"
 #include "ml/config_check.h"
 #include "ml/hyperparameters.h"
-#include "ml/latency.h"
 #include "ml/learners/mlp/growth.h"
 #include "ml/learners/mlp/mlp_learner.h"
 #include "ml/learners/trees/tree_learner.h"
@@ -193,19 +191,6 @@ Diagnostics limit_parameters(EnsembleRecipe& recipe) {
                recipe.candidates.size(),
                all.candidates.size(),
                ml::kParametersMax)}};
-}
-
-void check_latency_limit(const ml::Portfolio& portfolio) {
-  double least = HUGE_VAL;
-  for (const ml::LearnerPtr& learner : std::span(portfolio.candidates).first(portfolio.listed())) {
-    least = std::min(least, ml::base_latency(portfolio.problem()) + learner->cost(1).latency_max);
-  }
-  if (portfolio.latency_max > 0 && least > portfolio.latency_max) {
-    throw invalid_option(
-        "max_latency",
-        fmt::format("the cheapest candidate needs {:.0f}us for a row", std::ceil(least * 1e6)),
-        {.option = "hidden", .advice = "raise the limit, or train a smaller network with {}"});
-  }
 }
 
 Diagnostics learner_notes(const DataShape& data, const TrainingOptions& options) {

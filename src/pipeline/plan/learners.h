@@ -41,9 +41,6 @@ void check_learners(const DataShape& data, const TrainingOptions& options);
 /// very large vocabularies. Returns a note if it drops any.
 [[nodiscard]] Diagnostics limit_parameters(EnsembleRecipe& recipe);
 
-/// Throws Error(kInvalidInput) unless one member of a listed candidate meets the limit on latency.
-void check_latency_limit(const ml::Portfolio& portfolio);
-
 /// Reports what listed_candidates() leaves out.
 [[nodiscard]] Diagnostics learner_notes(const DataShape& data, const TrainingOptions& options);
 

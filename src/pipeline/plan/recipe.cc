@@ -14,6 +14,7 @@
 #include "ml/learners/mlp/growth.h"
 #include "pipeline/options/option_scope.h"
 #include "pipeline/plan/candidates.h"
+#include "pipeline/plan/latency_limit.h"
 #include "pipeline/plan/learners.h"
 #include "pipeline/plan/metric_choice.h"
 
@@ -220,13 +221,15 @@ EnsembleRecipe ensemble_recipe(const DataShape& data, const TrainingOptions& opt
                                            : small_table_portfolio(data, rules);
   portfolio.latency_max = options.max_latency;
   portfolio.is_temporal = !options.columns.time.empty();
-  std::vector<Candidate> candidates;
+  std::vector<Candidate> candidates = options.recipe ? repeated_candidates(data, options)
+                                                     : listed_candidates(data, options, networks);
+  if (options.max_latency > 0) {
+    candidates.append_range(faster_candidates(candidates, data, options, rules.front().members));
+  }
   if (options.recipe) {
-    candidates = repeated_candidates(data, options);
     portfolio.pilot_folds = rules.front().members;
     portfolio.may_grow = false;
   } else {
-    candidates = listed_candidates(data, options, networks);
     const std::vector<Candidate> further =
         further_candidates(data, options, networks.front(), candidates);
     candidates.append_range(further);

@@ -1,9 +1,9 @@
 #include "pipeline/plan/tree_candidates.h"
 
 #include <algorithm>
+#include <cmath>
 
 #include "ml/crosses/cross.h"
-#include "ml/latency.h"
 #include "ml/learners/trees/tree_learner.h"
 #include "pipeline/plan/candidates.h"
 
@@ -53,9 +53,11 @@ void set_rounds(ml::TreeConfig& config, std::uint32_t rounds) {
 }
 
 /// Validation decides how deep and how many the trees become; see ml::trees_in_rounds().
-ml::TreeConfig sharded_trees(ml::TreeConfig config, bool is_accurate) {
+ml::TreeConfig sharded_trees(ml::TreeConfig config, double rounds_factor, bool is_accurate) {
   const std::uint32_t trees = ml::trees_per_round(config.problem);
-  config.rounds = std::max(64U, (trees == 1 ? 1024U : 2048U) * (is_accurate ? 4 : 1) / trees);
+  const std::uint32_t rounds =
+      std::max(64U, (trees == 1 ? 1024U : 2048U) * (is_accurate ? 4 : 1) / trees);
+  config.rounds = static_cast<std::uint32_t>(std::ceil(rounds * std::min(1.0, rounds_factor)));
   config.patience = std::max(2U, (is_accurate ? 128 : 64) / trees);
   // The Hessian of a softmax is bounded by twice its diagonal, which halves each step.
   config.learning_rate =
@@ -96,9 +98,9 @@ ml::TreeConfig make_trees(const TreeRecipe& recipe,
   config.coarse_inputs = inputs_at(data.time_values, config.inputs);
   config.increasing_inputs = inputs_at(data.increasing_values, config.inputs);
   config.decreasing_inputs = inputs_at(data.decreasing_values, config.inputs);
-  set_rounds(
-      config,
-      static_cast<std::uint32_t>(std::clamp(1536 / trees, 64U, 512U) * recipe.rounds_factor));
+  set_rounds(config,
+             static_cast<std::uint32_t>(
+                 std::ceil(std::clamp(1536 / trees, 64U, 512U) * recipe.rounds_factor)));
   // The members draw different rows, so together they learn from all.
   config.rows_max = is_large(data) ? UINT32_MAX : std::max(25'000U, 100'000 / trees);
   // In a small table, searching the bins takes more time than filling them.
@@ -111,13 +113,7 @@ ml::TreeConfig make_trees(const TreeRecipe& recipe,
   config.l2 = recipe.l2;
   config.nodes_max = recipe.nodes_max;
   if (training_shard_count(data, options) > 1) {
-    config = sharded_trees(config, options.is_thorough());
-  }
-  // Fewer and longer steps let one member meet a limit on the latency.
-  while (options.max_latency > 0 && config.rounds >= 32 &&
-         ml::base_latency(config.problem) + ml::TreeLearner(config).cost(1).latency_max >
-             options.max_latency) {
-    set_rounds(config, config.rounds * 3 / 4);
+    config = sharded_trees(config, recipe.rounds_factor, options.is_thorough());
   }
   return config;
 }

@@ -24,6 +24,8 @@ export function Leaderboard({ of: board }: { of: Api["Leaderboard"] | null }) {
       <p>
         The model's {board.validation || "validation"} {metricName(metric)} is <b>{score(board.score)}</b>.
         {board.baseline != null && ` A constant prediction scores ${score(board.baseline)}.`}
+        {board.loss_increase != null &&
+          ` A row takes about ${duration(board.latency)} instead of ${duration(board.unlimited_latency)}; the limit raises the loss by about ${percent(board.loss_increase)}.`}
       </p>
       <Table<Api["LeaderboardEntry"]>
         name="Candidates"

@@ -74,6 +74,7 @@ export function Quality({ model }: Props) {
           metricValue(name, model.metrics[name]),
         ]),
     );
+  const selecting = model.metric === "error" ? "accuracy" : model.metric;
   const isWeighted = model.hyperparameters.some(({ name }) => name === "weighted");
   if (model.backbone && model.members === 0) {
     const { source, revision, input, embedding } = model.backbone;
@@ -99,17 +100,18 @@ export function Quality({ model }: Props) {
       {[model.quality_warning, ...model.warnings].map((text) => (
         <Warning text={text} />
       ))}
-      {!["error", "accuracy", "rmse", "mae"].includes(model.metric) &&
-        Object.entries(measured(model.metric)).map(([name, value]) => (
-          <p class="verdict">
-            {name}: <b>{value}</b>
-          </p>
-        ))}
+      {Object.entries(measured(selecting)).map(([name, value]) => (
+        <p class="verdict">
+          {name}: <b>{value}</b>
+        </p>
+      ))}
       {accuracy != null && (
         <>
-          <p class="verdict">
-            Accuracy: <b>{percent(accuracy)}</b>
-          </p>
+          {selecting !== "accuracy" && (
+            <p>
+              Accuracy: <b>{percent(accuracy)}</b>
+            </p>
+          )}
           <FineTuning model={model} />
           {!model.leaderboard && !isWeighted && !!model.confusion?.counts.length && model.labels.length > 0 && (
             <Baseline model={model} />
@@ -127,7 +129,7 @@ export function Quality({ model }: Props) {
       )}
       {hamming_loss != null && (
         <>
-          <p class="verdict">
+          <p>
             Accuracy per label: <b>{percent(1 - hamming_loss)}</b>
           </p>
           <KeyValues
@@ -137,7 +139,7 @@ export function Quality({ model }: Props) {
       )}
       {mae != null && hamming_loss == null && (
         <>
-          <p class="verdict">
+          <p>
             Mean absolute error: <b>{number(mae, 3)}</b>
           </p>
           <KeyValues
