@@ -175,7 +175,7 @@ struct VersionComparison {
     });
     std::string rows = fmt::format("{} rows of {}", both.rows.size(), options.validation);
     if (!is_checked) {
-      rows += " (not checked for overlap with the training data)";
+      rows += " (including any that were trained on)";
     } else if (both.rows.size() < all) {
       rows += fmt::format(" (without {} training rows)", all - both.rows.size());
     }
@@ -231,9 +231,8 @@ struct VersionComparison {
 void apply_promotion_rule(const PromotionSource& source,
                           const PromotionOptions& options,
                           const VersionSummary& candidate,
+                          const VersionSummary& incumbent,
                           Promotion& result) {
-  const VersionSummary incumbent =
-      unless_absent([&] { return source.version(candidate.model + '@' + options.alias); });
   result.incumbent = incumbent.version;
   if (candidate.version == incumbent.version) {
     return;
@@ -244,15 +243,6 @@ void apply_promotion_rule(const PromotionSource& source,
   }
   if (incumbent.version == 0) {
     return;
-  }
-  if (candidate.labels == incumbent.labels &&
-      candidate.positive_class != incumbent.positive_class) {
-    result.warnings.push_back(
-        {.code = "positive_class_changed",
-         .message = fmt::format(
-             "the positive class changes from {} to {}, and with it the meaning of a threshold",
-             formats::in_quotes(incumbent.positive_class),
-             formats::in_quotes(candidate.positive_class))});
   }
   const std::string reason = VersionComparison{source, options, candidate, incumbent, result}.run();
   if (!reason.empty()) {
@@ -276,8 +266,20 @@ Promotion check_promotion(const PromotionSource& source, const PromotionOptions&
   check_model_alias(options.alias);
   const VersionSummary candidate = source.version(options.reference);
   Promotion result = {candidate.reference()};
+  const VersionSummary incumbent =
+      unless_absent([&] { return source.version(candidate.model + '@' + options.alias); });
   if (!options.force) {
-    apply_promotion_rule(source, options, candidate, result);
+    apply_promotion_rule(source, options, candidate, incumbent, result);
+  }
+  if (incumbent.version != 0 && candidate.labels == incumbent.labels &&
+      candidate.positive_class != incumbent.positive_class) {
+    result.warnings.insert(
+        result.warnings.begin(),
+        {.code = "positive_class_changed",
+         .message = fmt::format(
+             "the positive class changes from {} to {}, and with it the meaning of a threshold",
+             formats::in_quotes(incumbent.positive_class),
+             formats::in_quotes(candidate.positive_class))});
   }
   if (!candidate.quality_warning.message.empty()) {
     result.warnings.emplace_back(candidate.quality_warning)
