@@ -107,3 +107,11 @@ def test_sparse_input_and_importances_suit_a_pipeline():
     assert selector.get_support(indices=True).tolist() == [1, 4]
     dense = gradmill.AutoRegressor(preset="fast").fit(X.toarray(), y)
     assert np.array_equal(selector.estimator_.predict(X), dense.predict(X.toarray()))
+
+
+def test_thousands_with_a_small_k_are_numbers():
+    thousands = np.arange(20, 220)
+    model = gradmill.AutoRegressor(preset="fast")
+    model.fit(pd.DataFrame({"mileage": [f"{n}k" for n in thousands]}), thousands)
+    abbreviated, plain = model.predict(pd.DataFrame({"mileage": ["50k", "50000"]}))
+    assert abbreviated == plain

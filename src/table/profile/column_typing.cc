@@ -170,13 +170,14 @@ std::optional<std::string> find_unit(const Column& column,
       }
     }
   }
-  // One letter alone may be a unit, such as kelvin, and a few values may be sizes, such as 4K.
+  // A capital alone may be a unit, such as kelvin, and a few values may be sizes, such as 4K.
   const auto is_magnitude = [](const auto& entry) {
     return entry.first.size() == 1 && std::string_view("KkMB").contains(entry.first);
   };
   if (std::ranges::all_of(values_by_unit, is_magnitude) &&
       counts.values.size() - counts.numbers - words >= kWarnedValuesMin &&
-      values_by_unit.size() + (counts.numbers >= kValuesMin ? 1 : 0) > 1 &&
+      (values_by_unit.size() + (counts.numbers >= kValuesMin ? 1 : 0) > 1 ||
+       values_by_unit.contains("k")) &&
       (values_by_unit.contains("K") || values_by_unit.contains("k") ||
        values_by_unit.contains("M"))) {
     return std::string(kMagnitudeUnit);
