@@ -1,27 +1,78 @@
 #include "model/monitoring/input_counts.h"
 
 #include <algorithm>
+#include <array>
+#include <bit>
+#include <cmath>
 #include <cstring>
 #include <map>
+#include <span>
+#include <utility>
 
 #include "base/overload.h"
 
 namespace gradmill::model {
 namespace {
 
+/// Adds the numbers within a column's range to their bins, like ColumnProfile::kind_of_number(),
+/// and passes the other cells to `other`. A running total for each edge stays in vector registers.
+void count_in_range(std::span<const table::Cell* const> rows,
+                    std::size_t column,
+                    const ColumnProfile& usual,
+                    InputCounts::Column& counts,
+                    const auto& other) {
+  using Floats = float __attribute__((vector_size(16)));
+  using Integers = std::int32_t __attribute__((vector_size(16)));
+  constexpr std::size_t kVectors = (InputCounts::kBins + 3) / 4;
+  std::array<float, 4 * kVectors> padded{};
+  padded.fill(NAN);  // No number reaches it.
+  std::ranges::copy(usual.edges, padded.begin());
+  const auto edges = std::bit_cast<std::array<Floats, kVectors>>(padded);
+  const auto minimum = static_cast<float>(usual.minimum);
+  const auto maximum = static_cast<float>(usual.maximum);
+  std::array<Integers, kVectors> totals{};
+  std::int32_t remaining = 0;
+  for (const table::Cell* const row : rows) {
+    // It is NaN unless the cell is a number.
+    if (const auto x = static_cast<float>(row[column].number()); x >= minimum && x <= maximum)
+        [[likely]] {
+      ++remaining;
+#pragma GCC unroll 4
+      for (std::size_t n = 0; n < kVectors; ++n) {
+        totals[n] -= x >= edges[n];  // A true lane is -1.
+      }
+    } else {
+      other(row[column]);
+    }
+  }
+  const auto at_least = std::bit_cast<std::array<std::int32_t, 4 * kVectors>>(totals);
+  for (std::size_t bin = 0; bin < InputCounts::kBins; ++bin) {
+    const std::int32_t higher = std::min(remaining, at_least[bin]);
+    counts[InputCounts::kFirstBin + bin] +=
+        static_cast<std::uint64_t>(std::exchange(remaining, higher) - higher);
+  }
+}
+
 /// Runs on every cell of every online request, so kind_of_value() is inlined.
 [[gnu::flatten]] InputCounts count_records(const Signature& signature, const RecordRows& batch) {
   const std::vector<table::EncodedColumn>& known = signature.encoder.columns();
   const std::vector<ColumnProfile>& usual = signature.training.columns;
-  InputCounts counts = {0, std::vector<InputCounts::Column>(usual.size())};
+  std::vector<const table::Cell*> rows;
+  rows.reserve(batch.rows);
   for (std::size_t row = 0; row < batch.rows; ++row) {
-    if (std::ranges::binary_search(batch.incomplete, row)) {
-      continue;
+    if (!std::ranges::binary_search(batch.incomplete, row)) {
+      rows.push_back(batch.cells->cells.data() + row * known.size());
     }
-    ++counts.rows;
-    for (std::size_t k = 0; k < usual.size(); ++k) {
-      const table::Cell cell = batch.cells->cells[row * known.size() + k];
+  }
+  InputCounts counts = {rows.size(), std::vector<InputCounts::Column>(usual.size())};
+  for (std::size_t k = 0; k < usual.size(); ++k) {
+    const auto count = [&](table::Cell cell) {
       ++counts.columns[k][kind_of_value(cell, batch.cells->texts, known[k], usual[k])];
+    };
+    if (rows.size() > 1 && std::holds_alternative<table::NumericInput>(known[k].input)) {
+      count_in_range(rows, k, usual[k], counts.columns[k], count);
+    } else {
+      std::ranges::for_each(rows, count, [k](const table::Cell* row) { return row[k]; });
     }
   }
   return counts;
