@@ -8,22 +8,10 @@ theme:
 exclude_docs: |
   /man/
   /options.sh
+  /python_reference.py
 
 plugins:
   - search
-  - mkdocstrings:
-      handlers:
-        python:
-          paths: [python]
-          options:
-            docstring_style: numpy
-            docstring_options: {warn_unknown_params: false}  # The option table adds parameters at run time.
-            docstring_section_style: list
-            filters: ["!^_"]
-            inherited_members: true
-            show_bases: false
-            show_root_heading: true
-            show_source: false
 
 validation:
   omitted_files: warn
