@@ -1,24 +1,42 @@
+# The settings of the documentation site. scripts/docs builds it with Zensical, which reads MkDocs's format.
 site_name: gradmill
 site_description: Reproducible machine learning on CPU clusters
 site_dir: build/site
+
 theme:
-  name: readthedocs
-  highlightjs: false  # It would be loaded from a CDN.
+  font: false  # The default fonts would be loaded from a CDN.
+  logo: images/icon.svg
+  favicon: images/icon.svg
+  features: [content.code.copy, navigation.footer, navigation.sections, navigation.tabs, search.highlight]
+  palette:
+    - media: "(prefers-color-scheme: light)"
+      scheme: default
+      primary: teal
+      accent: teal
+      toggle: {icon: lucide/sun, name: Switch to dark mode}
+    - media: "(prefers-color-scheme: dark)"
+      scheme: slate
+      primary: teal
+      accent: teal
+      toggle: {icon: lucide/moon, name: Switch to light mode}
+
+# Links and search also work if the site is opened from the disk. Without this copy, the polyfill would come from a CDN.
+plugins: [search, offline]
+extra:
+  polyfills: [assets/iframe-worker.js]
+
+# Only what GitHub renders too, so that a page reads the same in the repository.
+markdown_extensions:
+  - pymdownx.highlight
+  - pymdownx.superfences
+  - toc: {permalink: true}
 
 exclude_docs: |
   /man/
   /options.sh
   /python_reference.py
 
-plugins:
-  - search
-
-validation:
-  omitted_files: warn
-  unrecognized_links: warn
-  anchors: warn
-  absolute_links: ignore  # These lead into the repository; tests/source_links.py checks them.
-
+# Absolute links lead into the repository. tests/source_links.py checks them, and that every page is listed below.
 nav:
   - Home: index.md
   - Tutorial: tutorial.md

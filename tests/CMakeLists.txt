@@ -140,8 +140,7 @@ if(configuration STREQUAL "release")
   add_test(NAME format COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/format.sh ${PROJECT_SOURCE_DIR})
   set_tests_properties(format PROPERTIES SKIP_RETURN_CODE 77)
   add_test(NAME source_links COMMAND ${python} -B ${CMAKE_CURRENT_SOURCE_DIR}/source_links.py ${PROJECT_SOURCE_DIR})
-  add_test(NAME documentation WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}
-           COMMAND ${python} -m mkdocs build --strict --site-dir ${PROJECT_BINARY_DIR}/site)
+  add_test(NAME documentation COMMAND ${PROJECT_SOURCE_DIR}/scripts/docs)
   set_tests_properties(format documentation PROPERTIES COST 10)
   if(TARGET gradmill_kernels_avx512)
     add_test(NAME older_cpus COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/system/older_cpus.sh

@@ -1,5 +1,8 @@
 #!/usr/bin/env python3
-"""Fails if the documentation names a source file or a function that does not exist. usage: tests/source_links.py SOURCE_DIR"""
+"""Fails if the documentation names a source file or a function that does not exist, or if its navigation omits a page.
+
+usage: tests/source_links.py SOURCE_DIR
+"""
 
 import pathlib
 import re
@@ -50,6 +53,10 @@ def problems_of(root, page):
             source_links += 1
             if not re.fullmatch(r"`[\w:]+\(\)`", label) or not declares(file, label.strip("`")):
                 yield match.start(), f"{target} has no function {label}"
+    if page.is_relative_to(root / "docs") and (name := page.relative_to(root / "docs").as_posix()) != "index.md":
+        for listing in "mkdocs.yml", "docs/index.md":
+            if not re.search(rf"[ (]{re.escape(name)}\b", (root / listing).read_text()):
+                yield 0, f"{listing} does not list this page"
     if page == root / WALKTHROUGH and source_links == 0:
         yield 0, "the page has no links to source files"
 
