@@ -3,7 +3,7 @@ project(gradmill VERSION 0.3.0 DESCRIPTION "Reproducible machine learning on CPU
         LANGUAGES CXX)
 
 if(NOT LINUX)
-  message(FATAL_ERROR "gradmill needs Linux; on macOS and Windows, see docs/how-to/macos-windows.md")
+  message(FATAL_ERROR "gradmill needs Linux; on macOS and Windows, see docs/how-to/install.md")
 endif()
 
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16)

@@ -41,45 +41,35 @@ nav:
   - Home: index.md
   - Tutorial: tutorial.md
   - How-to guides:
-      - how-to/install.md
-      - how-to/packages.md
-      - how-to/macos-windows.md
-      - how-to/train.md
-      - how-to/predict.md
-      - how-to/evaluate.md
-      - how-to/explain.md
-      - how-to/intervals.md
-      - how-to/serve.md
-      - how-to/pretrained.md
-      - how-to/fine-tune.md
-      - how-to/web-ui.md
-      - how-to/cluster.md
-      - how-to/join.md
-      - how-to/systemd.md
-      - how-to/containers.md
-      - how-to/high-availability.md
-      - how-to/kubernetes.md
-      - how-to/slurm.md
-      - how-to/autoscale.md
-      - how-to/backup.md
-      - how-to/full-disk.md
-      - how-to/upgrade.md
-      - how-to/jobs.md
-      - how-to/models.md
-      - how-to/files.md
-      - how-to/buckets.md
-      - how-to/http.md
-      - how-to/python.md
-      - how-to/python-cluster.md
-      - how-to/python-pretrained.md
-      - how-to/spark-ray.md
-      - how-to/cpp.md
-      - how-to/monitor.md
-      - how-to/secure.md
-      - how-to/inject-faults.md
-      - how-to/benchmark.md
-      - how-to/release.md
-      - how-to/troubleshoot.md
+      - Get started:
+          - how-to/install.md
+          - how-to/web-ui.md
+      - Models:
+          - how-to/train.md
+          - how-to/predict.md
+          - how-to/evaluate.md
+          - how-to/pretrained.md
+          - how-to/models.md
+          - how-to/serve.md
+      - Interfaces:
+          - how-to/python.md
+          - how-to/cpp.md
+          - how-to/http.md
+          - how-to/spark-ray.md
+      - Use a cluster:
+          - how-to/cluster.md
+          - how-to/jobs.md
+          - how-to/files.md
+      - Operate a cluster:
+          - how-to/secure.md
+          - how-to/containers.md
+          - how-to/autoscale.md
+          - how-to/high-availability.md
+          - how-to/monitor.md
+          - how-to/maintain.md
+      - Diagnose:
+          - how-to/troubleshoot.md
+          - how-to/benchmark.md
   - Reference:
       - reference/options.md
       - reference/configuration.md

@@ -1,4 +1,4 @@
-# A development container with the build dependencies; see docs/how-to/macos-windows.md. Its context is scripts/support.
+# A development container with the build dependencies; see docs/how-to/install.md. Its context is scripts/support.
 ARG BASE=docker.io/library/debian:12
 FROM ${BASE}
 COPY build-packages.txt /tmp/

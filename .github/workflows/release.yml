@@ -1,4 +1,4 @@
-# Publishes a tag. docs/how-to/release.md lists the settings that this needs; there are no stored secrets.
+# Publishes a tag. CONTRIBUTING.md lists the settings that this needs; there are no stored secrets.
 name: Release
 
 on:

@@ -54,7 +54,7 @@ def test_the_alert_rules_are_optional():
 def test_the_guide_waits_for_the_leader_like_the_notes():
     """Release.install() runs the command of the notes."""
     notes = run([HELM, "install", "gradmill", CHART, "--dry-run=client", "--set", HA])
-    assert "kubectl" + re.search(r"kubectl .*( wait .*)", notes)[1] in (ROOT / "docs/how-to/kubernetes.md").read_text()
+    assert "kubectl" + re.search(r"kubectl .*( wait .*)", notes)[1] in (ROOT / "docs/how-to/containers.md").read_text()
 
 
 def test_options_override_those_of_the_chart():

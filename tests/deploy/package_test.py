@@ -1,4 +1,4 @@
-"""Installs the package in a minimal Debian system, and follows the guides to systemd, backups and upgrades."""
+"""Installs the package in a minimal Debian system, and follows the documented steps for systemd, backups and upgrades."""
 
 import json
 import shutil

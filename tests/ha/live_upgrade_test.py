@@ -1,4 +1,4 @@
-"""Upgrades running clusters of version 0.3 by the steps of docs/how-to/upgrade.md."""
+"""Upgrades running clusters of version 0.3 by the steps of docs/how-to/maintain.md."""
 
 import os
 import pathlib

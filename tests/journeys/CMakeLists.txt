@@ -31,7 +31,7 @@ get_directory_property(journeys TESTS)
 list(REMOVE_ITEM journeys journeys.standard)
 set_tests_properties(${journeys} PROPERTIES TIMEOUT 1800 ENVIRONMENT "JOURNEYS_CACHE=${cache}" FIXTURES_REQUIRED journeys_cache)
 set_property(TEST journeys.browser APPEND PROPERTY ENVIRONMENT "GRADMILL_BIN=${PROJECT_SOURCE_DIR}/build/journeys/bin")
-set_tests_properties(journeys.browser journeys.page.README journeys.page.fine-tune journeys.page.pretrained journeys.kind.fine-tuning
+set_tests_properties(journeys.browser journeys.page.README journeys.page.pretrained journeys.kind.fine-tuning
                      PROPERTIES COST 100)
 add_test(NAME journeys.empty_cache COMMAND sh -c "rm -rf \"$0\" && mkdir \"$0\"" "${cache}")
 set_tests_properties(journeys.empty_cache PROPERTIES FIXTURES_SETUP journeys_cache)

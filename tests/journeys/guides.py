@@ -46,6 +46,12 @@ def wait_for_nodes(user, count):
     user.run(f"timeout 60 sh -c 'until [ $(gradmill node list | grep -c alive) -ge {count} ]; do sleep 0.2; done'")
 
 
+def discard_cluster(user):
+    """Stops the servers, and forgets their state and any login, for a section that starts with another cluster."""
+    user.stop_servers()
+    user.run("unset GRADMILL_COORDINATOR\nrm -rf ~/.config/gradmill ~/.local/state/gradmill")
+
+
 def start_own_servers(user, page):
     """Starts the PostgreSQL and S3 servers that a page expects its reader to have. They end with the sandbox."""
     user.run("""
@@ -109,54 +115,16 @@ def tutorial(user, page):
     user.stop_servers()
 
 
-@guide("buckets")
-def buckets(user, page):
-    start_own_servers(user, page)
-    bucket = user.output("echo $GRADMILL_TEST_S3")
-    page.placeholders["s3://lake"] = f"{bucket}/lake"
-    for seed, (name, label) in enumerate({"orders": "late", "test": "late", "new": None}.items()):
-        inputs.customers(seed=seed, label=label).to_parquet(user.files / f"{name}.parquet")
-    user.python(f"""
-import os, pyarrow.fs, pyarrow.parquet
-s3 = pyarrow.fs.S3FileSystem(endpoint_override=os.environ["AWS_ENDPOINT_URL"])
-for name in "orders", "test", "new":
-    pyarrow.fs.copy_files(f"{{name}}.parquet", f"{bucket[5:]}/lake/{{name}}/part-0.parquet", destination_filesystem=s3)
-""")
-    page.follow()
-    user.run("gradmill job follow $(gradmill job list --format json | grep -o 'job-[0-9a-f]*' | head -1)")
-    user.python(f"""
-model.save("{bucket}/lake/model.safetensors")
-assert gradmill.load("{bucket}/lake/model.safetensors").parameters_sha256_ == model.parameters_sha256_
-for day in "monday", "tuesday":
-    assert pyarrow.parquet.read_table(f"{bucket[5:]}/lake/scores/{{day}}", filesystem=s3)["late"].to_pylist() == list(late)
-""")
-
-
-@guide("backup")
-def backup(user, page):
-    inputs.write_customers(user.files, churn="Churn")
-    user.run("gradmill up --state-dir state\ngradmill train churn.csv --target Churn")
-    assert "model versions: 1" in page.follow(until="gradmill restore")
-    user.stop_servers()
-    page.follow(until="--skip-corrupt")
-    assert "champion" in user.run("gradmill model list churn")
-    start_own_servers(user, page)
-
-
 @guide("cluster")
 def cluster(user, page):
-    inputs.shrink_letters(user.files)
-    page.follow(until="--node ada")
+    inputs.customers(label=None).assign(price=lambda table: 1.5 * table.tenure + table.index % 7).to_csv(
+        user.files / "houses.csv", index=False)
+    use_printed_tokens(user, page)
+    page.placeholders[r"^gradmill join .*"] = r"\g<0> --name box2"  # On box2, that is the default.
+    assert "on the cluster" in page.follow(until="--name ada")
+    discard_cluster(user)
+    page.follow(until="node leave cy")
     wait_for_nodes(user, 3)  # The coordinator may have started before the nodes.
-    page.follow(until="make-certs")
-    user.stop_servers()
-    page.follow(until="# On head")
-    user.run("unset GRADMILL_COORDINATOR; cd certs")
-    assert "worker1:9001" in page.follow(until="node leave")
-    user.stop_servers()
-    user.run("cd ..\nexport GRADMILL_COORDINATOR=127.0.0.1:9000")
-    user.run("gradmill-node 9003 0 --name cy\ngradmill-coordinator 9000 load-balancing")
-    wait_for_nodes(user, 1)
 
 
 @guide("cpp")
@@ -199,14 +167,7 @@ old, new = gradmill.load("churn.safetensors"), gradmill.load("tuned.safetensors"
 X_test = pd.read_csv("test.csv")
 y_test = X_test.pop("Churn")
 """)
-    assert "VERDICT" in page.follow()
-
-
-@guide("explain")
-def explain(user, page):
-    inputs.write_customers(user.files, churn="Churn", test="Churn")
-    user.run("gradmill train churn.csv --target Churn")
-    user.python('import gradmill, pandas as pd\nX_test = pd.read_csv("test.csv")\ny_test = X_test.pop("Churn")')
+    assert "VERDICT" in page.follow(until="gradmill explain")
     assert re.search(r"STD DEV\ntenure ", page.follow())
 
 
@@ -218,22 +179,27 @@ def files(user, page):
     user.run("gradmill file put sales.csv data/sales.csv")
     assert "store:data/sales.csv@2" in page.follow(until="file rm")
     assert (user.files / "history/sales@1.csv").exists()
-
-
-@guide("fine-tune")
-def fine_tune(user, page):
-    inputs.write_flowers(user.files)
-    inputs.write_fashion_sample(user.home / "fashion", 1000)
-    user.run(f"mount --bind ~/fashion {inputs.FASHION}")
-    assert "dahlia" in page.follow(until="fashion-mnist")
-    assert float(re.search(r"rows correct: accuracy ([\d.]+)", page.follow(until="--strategy rounds"))[1]) > 0.6
-    user.run("gradmill up")
-
-
-@guide("full-disk")
-def full_disk(user, page):
-    inputs.write_customers(user.files, churn="Churn")
-    user.run("gradmill up\ngradmill file put churn.csv old.csv" + "\ngradmill train churn.csv --target Churn" * 2)
+    page.follow(until="AWS_ACCESS_KEY_ID")
+    discard_cluster(user)
+    start_own_servers(user, page)
+    bucket = user.output("echo $GRADMILL_TEST_S3")
+    page.placeholders["s3://lake"] = f"{bucket}/lake"
+    for seed, (name, label) in enumerate({"orders": "late", "test": "late", "new": None}.items()):
+        inputs.customers(seed=seed, label=label).to_parquet(user.files / f"{name}.parquet")
+    user.python(f"""
+import os, pyarrow.fs, pyarrow.parquet
+s3 = pyarrow.fs.S3FileSystem(endpoint_override=os.environ["AWS_ENDPOINT_URL"])
+for name in "orders", "test", "new":
+    pyarrow.fs.copy_files(f"{{name}}.parquet", f"{bucket[5:]}/lake/{{name}}/part-0.parquet", destination_filesystem=s3)
+""")
+    page.follow()
+    user.run("gradmill job follow $(gradmill job list --format json | grep -o 'job-[0-9a-f]*' | head -1)")
+    user.python(f"""
+model.save("{bucket}/lake/model.safetensors")
+assert gradmill.load("{bucket}/lake/model.safetensors").parameters_sha256_ == model.parameters_sha256_
+for day in "monday", "tuesday":
+    assert pyarrow.parquet.read_table(f"{bucket[5:]}/lake/scores/{{day}}", filesystem=s3)["late"].to_pylist() == list(late)
+""")
 
 
 @guide("high-availability")
@@ -254,9 +220,12 @@ gradmill-coordinator 9000 load-balancing --host 0.0.0.0 --auto-tls --admin-token
 timeout 60 sh -c 'until [ -s admin.token ]; do sleep 0.2; done'
 """)
     use_printed_tokens(user, page)
-    page.follow()
+    page.follow(until="fault set")
     wait_for_nodes(user, 1)
-    user.stop_servers()
+    discard_cluster(user)
+    user.run("cd ..\ngradmill up")
+    first, second = re.findall(r"^[0-9a-f]{64}$", page.follow(), re.MULTILINE)
+    assert first == second
 
 
 @guide("http")
@@ -274,28 +243,9 @@ gradmill model import hf:distilbert/distilbert-base-uncased-finetuned-sst-2-engl
     assert len(pd.read_csv(user.files / "predictions.csv")) == 400
 
 
-@guide("inject-faults")
-def inject_faults(user, page):
-    inputs.shrink_letters(user.files)
-    user.run("gradmill up")
-    first, second = re.findall(r"^[0-9a-f]{64}$", page.follow(), re.MULTILINE)
-    assert first == second
-
-
 @guide("install")
 def install(user, page):
     page.follow(until="--extras", check=True)
-
-
-@guide("intervals")
-def intervals(user, page):
-    shops = inputs.customers(label=None).assign(revenue=lambda table: 3.5 * table.tenure + table.index % 17)
-    shops.to_csv(user.files / "shops.csv", index=False)
-    inputs.write_customers(user.files, new=None)
-    assert "revenue,lower,upper" in page.follow(until="predict_interval")
-    user.python('import gradmill, pandas as pd\nmodel, X_new = gradmill.load("shops.safetensors"), pd.read_csv("new.csv")')
-    page.follow()
-    user.python("assert (lower < upper).all()")
 
 
 @guide("jobs")
@@ -310,19 +260,16 @@ def jobs(user, page):
     wait_for_nodes(user, 2)
 
 
-@guide("join")
-def join(user, page):
-    inputs.customers(label=None).assign(price=lambda table: 1.5 * table.tenure + table.index % 7).to_csv(
-        user.files / "houses.csv", index=False)
-    use_printed_tokens(user, page)
-    page.placeholders[r"^gradmill join .*"] = r"\g<0> --name box2"  # On box2, that is the default.
-    assert "on the cluster" in page.follow(until="/audit")
-    password = user.printed(r"user admin, password (\S+)")
-    user.run(f"TOKEN=$(curl -s --cacert ~/.config/gradmill/login/cluster-ca.crt -u admin:{password} "
-             """https://box1:9080/api/v1/tokens --json '{"name": "audit"}' | jq -r .secret)""")
-    assert '"ada"' in page.follow(until="token list")
-    user.run("gradmill user add ada --role operator")
-    page.placeholders["NAME"] = lambda _: user.printed(r"^(token-\w+) +- +node")
+@guide("maintain")
+def maintain(user, page):
+    inputs.write_customers(user.files, churn="Churn")
+    user.run("gradmill up --state-dir state\ngradmill train churn.csv --target Churn")
+    assert "model versions: 1" in page.follow(until="gradmill restore")
+    user.stop_servers()
+    page.follow(until="--skip-corrupt")
+    assert "champion" in user.run("gradmill model list churn")
+    user.run("gradmill file put churn.csv old.csv\ngradmill train churn.csv --target Churn")  # The page deletes both.
+    start_own_servers(user, page)
 
 
 @guide("models")
@@ -354,7 +301,12 @@ def predict(user, page):
     inputs.write_customers(user.files, churn="Churn", test="Churn", new=None)
     inputs.write_flowers(user.files)
     user.run("gradmill train churn.csv --target Churn\ngradmill train flowers/train")
+    shops = inputs.customers(label=None).assign(revenue=lambda table: 3.5 * table.tenure + table.index % 17)
+    shops.to_csv(user.files / "shops.csv", index=False)
+    assert "revenue,lower,upper" in page.follow(until="predict_interval")
+    user.python('import gradmill, pandas as pd\nmodel, X_new = gradmill.load("shops.safetensors"), pd.read_csv("new.csv")')
     page.follow(until="job submit predict")
+    user.python("assert (lower < upper).all()")
     local = (user.files / "predictions.csv").read_text()
     start_cluster(user, "box1", "box2")
     user.run("gradmill model import churn.safetensors --model churn\ngradmill file put new.csv customers/part-0.csv")
@@ -371,7 +323,7 @@ def pretrained(user, page):
     reviews.to_csv(user.files / "reviews.csv", index=False)
     reviews.to_csv(user.files / "reviews.txt", index=False, header=False)
     user.run("cp -r flowers/test/dahlia photos")
-    user.python("""
+    (user.home / "own_models.py").write_text("""
 import torch, transformers
 name = "distilbert/distilbert-base-uncased-finetuned-sst-2-english"
 transformers.AutoTokenizer.from_pretrained(name).save_pretrained("fine-tuned")
@@ -380,27 +332,33 @@ birds = torch.nn.Sequential(torch.nn.Conv2d(3, 4, 3), torch.nn.AdaptiveAvgPool2d
 torch.onnx.export(birds.eval(), torch.zeros(2, 3, 32, 32), "birds.onnx", dynamic_shapes=[{0: "batch"}], external_data=False)
 open("birds.txt", "w").write("robin\\nwren\\n")
 """)
-    page.follow(until="file put")
+    inputs.write_fashion_sample(user.home / "fashion", 1000)
+    user.run(f"python ~/own_models.py\nmount --bind ~/fashion {inputs.FASHION}")
+    page.follow(until="--fine-tune")
     assert list(pd.read_csv(user.files / "sentiments.csv").label) == ["POSITIVE", "NEGATIVE"]
+    assert "dahlia" in page.follow(until="fashion-mnist")
+    assert float(re.search(r"rows correct: accuracy ([\d.]+)", page.follow(until="file put"))[1]) > 0.6
     user.run("gradmill up" + "".join(f"\ngradmill model import {name}.safetensors --model {name}" for name in ("resnet50", "sentiment")))
-    page.follow(until="scripts/install")
-    user.stop_servers()
+    page.follow(until="import_model")
+    discard_cluster(user)  # The examples in Python register the same names again.
+    user.run("rm *.safetensors\ngradmill up --host box1")
+    user.python('import glob, pandas as pd\ntickets, paths = pd.read_csv("tickets.csv"), glob.glob("flowers/test/*/*.jpg")')
+    page.follow()
+    user.python("""
+assert list(sentiment.predict(["we love you"])) == ["POSITIVE"] and embeddings.shape == (4, 2048)
+assert list(client.predict("flowers", ["photo.jpg"])) == ["dahlia"]
+""")
 
 
 @guide("python")
 def python(user, page):
     inputs.write_customers(user.files, churn="Churn", new=None)
-    page.follow()
-    user.python("assert probabilities.shape == (400, 2) and network.score(X / 16, y) > 0.95")
-
-
-@guide("python-cluster")
-def python_cluster(user, page):
-    inputs.write_customers(user.files, churn="Churn")
+    page.follow(until="cluster=")
+    user.python("assert probabilities.shape == (400, 2) and network.score(pixels / 16, digits) > 0.95")
+    user.python('warnings.simplefilter("default", gradmill.DiagnosticWarning)')  # The page has made them errors.
     user.run("gradmill up")
-    define_frame(user)
     page.follow(until="tls_cert")
-    user.python("assert search.best_score_ > 0.9")
+    user.python("assert search.best_score_ > 0.75 and (model.predict_proba(new_rows) == probabilities).all()")
     user.stop_servers()
     tls = "--tls-cert certs/{0}.crt --tls-key certs/{0}.key --tls-ca certs/ca.crt".format
     user.run(f"""
@@ -415,27 +373,28 @@ gradmill-node 9001 0 --join box1:9000 {tls("node")}
     user.run("gradmill job submit train --data data/letters --no-wait")
 
 
-@guide("python-pretrained")
-def python_pretrained(user, page):
-    inputs.write_flowers(user.files)
-    inputs.tickets().to_csv(user.files / "tickets.csv", index=False)
-    user.run("gradmill up --host box1")
-    user.python('import glob, pandas as pd\ntickets, paths = pd.read_csv("tickets.csv"), glob.glob("flowers/test/*/*.jpg")')
-    page.follow()
-    user.python("""
-assert list(sentiment.predict(["we love you"])) == ["POSITIVE"] and embeddings.shape == (4, 2048)
-assert list(client.predict("flowers", ["photo.jpg"])) == ["dahlia"]
-""")
-
-
 @guide("secure")
 def secure(user, page):
-    user.run("gradmill up --state-dir first")
-    page.follow(until="make-certs certs\n")
-    user.stop_servers()
-    page.placeholders = {r"\bHOST\b": "box1", r"\bPID\b": "$(jobs -p %gradmill-coordinator)"}
-    page.follow()
-    user.run("curl -s --cacert certs/ca.crt -u ada https://127.0.0.1:9080/api/v1/tokens --json '{\"name\": \"tls\"}'")
+    user.run("gradmill up")
+    page.follow(until="--role operator")
+    discard_cluster(user)
+
+    user.run("gradmill up --host box1")
+    page.follow(until="/audit")
+    password = user.printed(r"user admin, password (\S+)")
+    user.run(f"TOKEN=$(curl -s --cacert ~/.config/gradmill/login/cluster-ca.crt -u admin:{password} "
+             """https://box1:9080/api/v1/tokens --json '{"name": "audit"}' | jq -r .secret)""")
+    assert '"ada"' in page.follow(until="token list")
+    user.run("gradmill user add ada --role operator")
+    page.placeholders = {"NAME": lambda _: user.printed(r"^(token-\w+) +- +node"), r"\bPID\b": "$(jobs -p %gradmill-coordinator)"}
+    page.follow(until="make-certs")
+    discard_cluster(user)
+
+    user.run("rm compute_nodes.txt")
+    page.follow(until="node list")
+    user.run('timeout 60 sh -c "until gradmill node list --coordinator head:9000 $(tls viewer) | grep alive; do sleep 0.2; done"')
+    assert "worker1:9001" in page.follow()
+    user.run("curl -s --cacert certs/ca.crt -u ada https://head:9080/api/v1/tokens --json '{\"name\": \"tls\"}'")
 
 
 @guide("serve")

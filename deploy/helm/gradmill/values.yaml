@@ -1,4 +1,4 @@
-# See docs/how-to/kubernetes.md.
+# See docs/how-to/containers.md.
 
 image:
   # No image is published. Load your build under this name, or push it and name your registry here.
