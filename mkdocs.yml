@@ -44,6 +44,7 @@ nav:
       - Get started:
           - how-to/install.md
           - how-to/web-ui.md
+          - how-to/h2o-autogluon.md
       - Models:
           - how-to/train.md
           - how-to/predict.md
@@ -56,6 +57,7 @@ nav:
           - how-to/cpp.md
           - how-to/http.md
           - how-to/spark-ray.md
+          - how-to/mlflow.md
       - Use a cluster:
           - how-to/cluster.md
           - how-to/jobs.md

@@ -202,6 +202,13 @@ for day in "monday", "tuesday":
 """)
 
 
+@guide("h2o-autogluon")
+def h2o_autogluon(user, page):
+    inputs.write_customers(user.files, churn="Churn", test="Churn")
+    assert "95% INTERVAL" in page.follow()
+    user.python("assert probabilities.shape == (400, 2) and model.score(X_test, y_test) > 0.75")
+
+
 @guide("high-availability")
 def high_availability(user, page):
     inputs.shrink_letters(user.files)
@@ -270,6 +277,18 @@ def maintain(user, page):
     assert "champion" in user.run("gradmill model list churn")
     user.run("gradmill file put churn.csv old.csv\ngradmill train churn.csv --target Churn")  # The page deletes both.
     start_own_servers(user, page)
+
+
+@guide("mlflow")
+def mlflow(user, page):
+    inputs.write_customers(user.files, churn="Churn", new=None)
+    user.run("export MLFLOW_DISABLE_TELEMETRY=true")
+    page.follow()
+    user.python("""
+assert list(predictions) == list(restored.predict(new_rows)) == list(model.predict(new_rows))
+recorded = mlflow.get_run(run.info.run_id).data
+assert recorded.params["metric"] == "auc" and recorded.metrics["auc"] > 0.8
+""")
 
 
 @guide("models")
