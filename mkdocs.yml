@@ -20,6 +20,8 @@ theme:
       accent: teal
       toggle: {icon: lucide/moon, name: Switch to light mode}
 
+extra_css: [assets/site.css]
+
 # Links and search also work if the site is opened from the disk. Without this copy, the polyfill would come from a CDN.
 plugins: [search, offline]
 extra:
