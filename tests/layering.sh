@@ -51,7 +51,7 @@ declare -A allowed=(
   [model]="model/evaluation model/formats model/monitoring model/pretrained base/formats ml/* protocol table/*"
   [model/evaluation]="model/formats base/formats ml/* protocol table/encode"
   [model/exchange]="model/formats ml/* table/*"
-  [model/explanation]="model model/formats ml/*"
+  [model/explanation]="model model/formats base/formats ml/* table/profile"
   [model/formats]="base/formats ml/* protocol"
   [model/monitoring]="model model/formats base/formats ml/numerics protocol table/*"
   [model/pretrained]="model model/formats ml/* protocol worker"
@@ -102,7 +102,7 @@ declare -A allowed=(
   [$c/api/live]="$c/access $c/api $c/service $c/serving model/monitoring net/rpc serving/rest serving/rest/inference
                  wire"
   [$c/api/routes]="$c/api $c/api/live $c/service base/formats model/evaluation model/exchange model/formats
-                   model/pretrained pipeline/* protocol serving/rest table/read wire"
+                   model/explanation model/pretrained pipeline/* protocol serving/rest table/profile table/read wire"
   [$c/autoscale]="$c/scheduler worker"
   [$c/command_line]="$c/access $c/api $c/autoscale $c/scheduler/policy $c/service $c/serving $c/store base/program
                      ml/kernel"

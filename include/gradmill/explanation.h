@@ -1,4 +1,4 @@
-// The options and results of Model::permutation_importance() and Model::shapley_values().
+// The options and results of the methods with which a Model is explained.
 #pragma once
 
 #include <cstddef>
@@ -59,6 +59,25 @@ struct ShapleyResult {
   bool is_exact = false;                      ///< Whether every subset of columns was evaluated.
   std::vector<ColumnContribution> columns{};  ///< The columns that the model uses.
   std::vector<Diagnostic> warnings{};         ///< About the table; only Model sets them.
+};
+
+struct DependenceOptions {
+  std::size_t points = 20;         ///< The maximum number of values of the column; at least 2.
+  std::size_t sample_rows = 1000;  ///< The maximum number of rows to average over; at least 2.
+  std::uint64_t seed = 1;
+};
+
+/// The mean prediction if one column is set to each of several values that occur in it.
+struct DependenceResult {
+  std::string column{};
+  std::string type{};    ///< "number", "date" or "category".
+  std::size_t rows = 0;  ///< The number of rows that each mean covers.
+  /// Numbers and dates ascend. If there are too many, these are evenly spaced percentiles from the
+  /// 5th to the 95th. Categories are ordered by falling frequency.
+  std::vector<std::string> values{};
+  std::vector<double> numbers{};  ///< The values, or their Unix seconds; empty for categories.
+  std::vector<std::vector<double>> means{};  ///< [values, outputs]; see ShapleyResult for outputs.
+  std::vector<Diagnostic> warnings{};        ///< About the table; only Model sets them.
 };
 
 }  // namespace gradmill

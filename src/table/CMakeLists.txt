@@ -12,7 +12,7 @@ gradmill_sources(gradmill_model_rows
   LINK Iconv::Iconv PkgConfig::Utf8proc ZLIB::ZLIB)
 gradmill_sources(gradmill_model_schema
   SOURCES encode/encoder_text.cc encode/input_cells.cc
-          profile/column_profile.cc profile/column_roles.cc profile/column_typing.cc profile/diagnostics.cc
+          profile/column_profile.cc profile/column_roles.cc profile/column_typing.cc profile/distribution.cc profile/diagnostics.cc
           profile/expected_columns.cc profile/label_order.cc profile/schema.cc
           table_codec.cc read/file_system.cc read/join_files.cc read/names.cc read/read_options.cc read/read_table.cc
           read/partitions.cc

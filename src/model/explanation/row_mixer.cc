@@ -2,18 +2,16 @@
 
 #include <algorithm>
 #include <set>
-#include <string_view>
 #include <utility>
+
+#include "base/error.h"
 
 namespace gradmill::model {
 
 RowMixer::RowMixer(const Model& model, const table::Table& table, std::stop_token stop)
     : model_(model), stop_(std::move(stop)) {
   const Signature& signature = model.signature();
-  std::set<std::string_view> used(signature.text_columns.begin(), signature.text_columns.end());
-  for (const table::EncodedColumn& column : signature.encoder.columns()) {
-    used.insert(column.name);
-  }
+  const std::set<std::string> used = signature.used_columns();
   for (const std::string& name : signature.encoder.header().names) {
     const auto found = std::ranges::find(table.columns, name, &table::Column::name);
     if (found != table.columns.end() && used.contains(name)) {
@@ -42,6 +40,33 @@ RowPredictions RowMixer::predict(std::size_t count, const Source& source) const 
     }
   }
   return all;
+}
+
+OutputMatrix RowMixer::outputs(std::size_t count, const Source& source) const {
+  OutputMatrix all;
+  for (const std::optional<RowPrediction>& row : predict(count, source)) {
+    if (!row) {
+      throw invalid_input(
+          "some rows have no prediction; predict the table to find and remove them");
+    }
+    if (row->probabilities.empty()) {
+      all.push_back(row->values);
+    } else {
+      all.emplace_back(row->probabilities.begin(), row->probabilities.end());
+    }
+  }
+  return all;
+}
+
+std::vector<double> RowMixer::mean_outputs(std::size_t count, const Source& source) const {
+  const OutputMatrix all = outputs(count, source);
+  std::vector<double> means(all.front().size());
+  for (const std::vector<double>& row : all) {
+    for (std::size_t k = 0; k < means.size(); ++k) {
+      means[k] += row[k] / static_cast<double>(count);
+    }
+  }
+  return means;
 }
 
 }  // namespace gradmill::model

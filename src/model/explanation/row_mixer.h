@@ -15,6 +15,9 @@ namespace gradmill::model {
 /// A prediction per row, or nullopt for a row with an error.
 using RowPredictions = std::vector<std::optional<RowPrediction>>;
 
+/// One vector per synthetic row or per column, each with an entry per model output.
+using OutputMatrix = std::vector<std::vector<double>>;
+
 /// Mixes cells before they are encoded, so all features of a column move together. Thread-safe.
 class RowMixer {
  public:
@@ -29,6 +32,11 @@ class RowMixer {
 
   /// Predicts `count` synthetic rows on the calling thread. Throws Error(kCancelled) once stopped.
   [[nodiscard]] RowPredictions predict(std::size_t count, const Source& source) const;
+  /// Like predict(), but returns probabilities or values. Throws Error(kInvalidInput) if a row has
+  /// no prediction.
+  [[nodiscard]] OutputMatrix outputs(std::size_t count, const Source& source) const;
+  /// Returns the mean of outputs(). `count` must be positive.
+  [[nodiscard]] std::vector<double> mean_outputs(std::size_t count, const Source& source) const;
 
  private:
   const Model& model_;

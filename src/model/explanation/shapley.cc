@@ -16,27 +16,6 @@ namespace {
 
 constexpr std::size_t kExactShapleyColumnsMax = 8;
 
-/// One vector per synthetic row or per column, each with an entry per model output.
-using OutputMatrix = std::vector<std::vector<double>>;
-
-OutputMatrix mixed_outputs(const RowMixer& mixer,
-                           std::size_t count,
-                           const RowMixer::Source& source) {
-  OutputMatrix outputs;
-  for (const std::optional<RowPrediction>& row : mixer.predict(count, source)) {
-    if (!row) {
-      throw invalid_input(
-          "some rows have no prediction; predict the table to find and remove them");
-    }
-    if (row->probabilities.empty()) {
-      outputs.push_back(row->values);
-    } else {
-      outputs.emplace_back(row->probabilities.begin(), row->probabilities.end());
-    }
-  }
-  return outputs;
-}
-
 /// The cooperative game against one background row: a column that joins the coalition takes its
 /// value from `row` instead of `background`. Shapley values are linear in the game, so those for a
 /// set of background rows are the mean over these games.
@@ -51,7 +30,7 @@ struct ShapleyGame {
     const std::size_t columns = mixer.columns().size();
     const auto bit = [](std::size_t column) { return std::size_t{1} << column; };
     const OutputMatrix worth =
-        mixed_outputs(mixer, bit(columns), [&](std::size_t coalition, std::size_t column) {
+        mixer.outputs(bit(columns), [&](std::size_t coalition, std::size_t column) {
           return (coalition & bit(column)) != 0 ? row : background;
         });
     // A coalition of s out of n columns has the weight s! (n - s - 1)! / n!.
@@ -81,7 +60,7 @@ struct ShapleyGame {
     // The columns join one by one and then leave in the same order, which is equivalent to joining
     // in the reverse order.
     const OutputMatrix worth =
-        mixed_outputs(mixer, 2 * columns + 1, [&](std::size_t step, std::size_t column) {
+        mixer.outputs(2 * columns + 1, [&](std::size_t step, std::size_t column) {
           return step > ranks[column] && step <= columns + ranks[column] ? row : background;
         });
     OutputMatrix values(columns, std::vector<double>(outputs));
@@ -100,15 +79,8 @@ struct ShapleyGame {
 
 /// Returns the mean prediction for the non-empty `rows`.
 std::vector<double> mean_outputs(const RowMixer& mixer, const Rows& rows) {
-  const OutputMatrix all = mixed_outputs(
-      mixer, rows.size(), [&](std::size_t n, std::size_t /*column*/) { return rows[n]; });
-  std::vector<double> means(all.front().size());
-  for (const std::vector<double>& outputs : all) {
-    for (std::size_t k = 0; k < means.size(); ++k) {
-      means[k] += outputs[k] / static_cast<double>(rows.size());
-    }
-  }
-  return means;
+  return mixer.mean_outputs(rows.size(),
+                            [&](std::size_t n, std::size_t /*column*/) { return rows[n]; });
 }
 
 /// Adds the mean over `games` to `estimates` [columns, outputs], as one repeat.
