@@ -13,6 +13,15 @@ struct StoredOutput {
   4: string threshold           // Overrides the decision threshold: P, or LABEL=P.
 }
 
+/** Describes a job to people. It does not affect the job's result. */
+struct RunInfo {
+  1: string name,        // At most 100 bytes. If it is empty at submission, one is chosen.
+  2: list<string> tags,  // Up to 20 distinct tags of at most 50 bytes, without commas.
+  3: string note,        // At most 2000 bytes.
+  4: string data,        // The name of the training data; empty for data in memory.
+  5: map<string, string> options  // The training options that the user set. Long ones are cut.
+}
+
 struct SubmitJobRequest {
   1: string job_id,         // Chosen by the client. Resubmitting an ID refers to the existing job.
   2: string specification (format = "json"),  // The job's input blobs and its plan.
@@ -26,6 +35,7 @@ struct SubmitJobRequest {
                                   // become the model's lineage and do not affect the result.
   9: optional common.BlobRef more_inputs,  // All further files, as lines of store:NAME@VERSION.
   10: optional StoredOutput output,
+  11: RunInfo run,
   6: common.CallId call_id,  // Idempotency key. A retry does not rerun the job, even if the job has
                             // since been deleted.
   8: list<string> nodes           // Names or addresses of the nodes that may do the work. Empty
@@ -203,6 +213,10 @@ struct JobStatus {
   35: string metric_name,                        // The metric of a training job: error, rmse, or
                                                  // the one that the user chose.
   36: optional Leaderboard leaderboard,          // Set once a training job has its model.
+  37: optional Leaderboard provisional_leaderboard,  // Until then, an ensemble's candidates so far,
+                                                 // scored on the folds that all of them share.
+  38: RunInfo run,
+  39: i64 training_rows,                         // 0 until the data is read, and for predictions.
   29: list<FitStatus> fits,                      // Fits that have started and are not in a round
                                                  // report yet.
   30: double progress,  // The completed fraction of the job. It is 1 only after a success, and never
@@ -248,6 +262,8 @@ enum SchedulingMode { UNKNOWN = 0, GLOBAL = 1, LOCAL = 2 }
 /** One entry in a list of jobs. Fields without a description are the same as in JobStatus. */
 struct JobSummary {
   1: string job_id,
+  38: RunInfo run,
+  39: i64 training_rows,                 // 0 until the data is read, and for predictions.
   2: string kind,
   3: JobState state,
   4: i32 priority,                       // From -100 to 100. Free slots go to jobs with a higher
@@ -420,6 +436,15 @@ struct JobPredictionsResponse {
 }
 
 /** Changes the batch size of a prediction job. Batches already sent to nodes are not affected. */
+/** Changes how a job in any state is described. Fields that are unset keep their values. */
+struct AnnotateJobRequest {
+  1: string job_id,
+  2: optional string name,
+  3: optional list<string> tags,  // Replaces all tags.
+  4: optional string note,
+  5: common.CallId call_id        // Optional idempotency key.
+}
+
 struct SetBatchRowsRequest {
   1: string job_id,
   2: i32 batch_rows,        // Rows per batch, from 1 to 1000000.
@@ -559,6 +584,9 @@ struct MemberGroup {
 
 /** Describes one version of a registered model, and the model's alias history. */
 struct ModelDetails {
+  70: string data,        // The name of the training data; empty if it is unknown.
+  71: i64 training_rows,  // 0 if it is unknown.
+  72: map<string, string> options,  // The training options that the user set. Long ones are cut.
   1: string model,
   2: i64 version,                              // The model version, starting at 1.
   3: list<string> aliases,                     // The aliases that point to this version, sorted.
@@ -1121,6 +1149,10 @@ service CoordinatorService {
               3: common.NotFound missing, 4: common.Unavailable unavailable,
               5: common.NotAllowed refused),
   SetBatchRowsResponse setBatchRows(1: SetBatchRowsRequest request)
+      throws (1: common.InvalidRequest invalid, 2: common.Internal internal,
+              3: common.NotFound missing, 4: common.Unavailable unavailable,
+              5: common.NotAllowed refused),
+  RunInfo annotateJob(1: AnnotateJobRequest request)
       throws (1: common.InvalidRequest invalid, 2: common.Internal internal,
               3: common.NotFound missing, 4: common.Unavailable unavailable,
               5: common.NotAllowed refused),

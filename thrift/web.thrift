@@ -128,6 +128,8 @@ struct DataDescription {
   2: list<string> names,           // Names of all columns of a table.
   3: optional TableSchema schema,  // Null if the table cannot be trained on with these options.
   4: optional common.Diagnostic error,  // Why `schema` is null.
+  7: map<string, list<i64>> histograms,  // By numeric or date column, the rows in equally wide
+                                   // bins from its minimum to its maximum.
   5: list<list<string>> preview    // The first 10 rows as parsed, in the order of `names`. Missing
                                    // values are empty, and long texts are truncated.
 }
@@ -147,7 +149,10 @@ struct TrainDataRequest {
                             // to it.
   13: string call_id,       // Idempotency key. A retry does not rerun the job, even if the job has
                             // since been deleted.
-  14: optional list<string> nodes  // Run only on these nodes, given by name or host:port.
+  14: optional list<string> nodes,  // Run only on these nodes, given by name or host:port.
+  20: string name,          // A readable name for the run. By default, one is chosen.
+  21: list<string> tags,    // Up to 20 distinct tags.
+  22: string note
 }
 
 /** Points an alias at a version, unless it is no better than a constant or is worse on the same rows. */
@@ -191,7 +196,10 @@ struct PredictDataRequest {
   12: list<string> keep,  // Input columns to copy to the output, besides identifiers.
   13: string threshold,   // For `output`, overrides the decision threshold: P, or LABEL=P.
   14: optional double interval,  // For `output`, adds prediction intervals with this coverage.
-  15: i32 top             // For `output`, lists this many most probable classes.
+  15: i32 top,            // For `output`, lists this many most probable classes.
+  20: string name,        // A readable name for the run. By default, one is chosen.
+  21: list<string> tags,  // Up to 20 distinct tags.
+  22: string note
 }
 
 /** Imports a pretrained model from the Hugging Face hub. */
@@ -352,6 +360,33 @@ struct ModelImportance {
   4: list<ColumnImportance> columns  // The most important column first.
 }
 
+struct DependenceRequest {
+  1: string model,    // A model reference: NAME, NAME@VERSION or NAME@ALIAS.
+  2: string column,   // A numeric, date or categorical input column.
+  3: string data_id   // A stored table. Defaults to the data of the model's training job.
+}
+
+/** The mean prediction for a sample of rows if one column is set to each of several values. */
+struct PartialDependence {
+  1: string column,
+  2: string type,                // One of number, date or category.
+  3: i64 rows,                   // Number of rows in the sample.
+  4: list<string> values,        // Ascending, or the most frequent category first.
+  5: list<double> numbers,       // The values as numbers or Unix seconds; empty for categories.
+  6: list<string> outputs,       // The class labels, or the names of the targets.
+  7: list<list<double>> means    // For each value, the mean of each output.
+}
+
+/** What a model file records about its training. */
+struct TrainingSummary {
+  1: list<string> targets,
+  2: i64 rows,  // 0 if it is unknown.
+  3: map<string, double> metrics,
+  4: optional coordinator.Leaderboard leaderboard,
+  5: optional ModelImportance importance,
+  6: list<common.Diagnostic> warnings
+}
+
 struct EvaluationRequest {
   1: list<string> models,   // Up to 10 model references. The others are compared with the first.
   2: string data_id,        // A stored table or IDX file with labels, or store:PREFIX/ with a
@@ -401,7 +436,8 @@ struct ModelEvaluation {
   6: optional coordinator.Confusion confusion,  // Its indices refer to the evaluation's labels.
   7: list<ResidualStatistics> residuals,
   8: list<ClassCurves> curves,           // Of up to 100 classes; empty in a group.
-  9: optional Residuals residual_sample  // Null in a group.
+  9: optional Residuals residual_sample,  // Null in a group.
+  10: optional TrainingSummary training  // Null in a group.
 }
 
 struct GroupEvaluation {
@@ -425,6 +461,7 @@ struct Evaluation {
   11: string by,
   12: list<GroupEvaluation> groups,
   13: list<common.Diagnostic> warnings,
+  15: map<string, double> baseline,  // The metrics of the best constant prediction on these rows.
   14: string resampled_by  // The column whose groups of rows the bootstrap draws, or empty.
 }
 

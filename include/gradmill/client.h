@@ -37,6 +37,10 @@ struct ClientOptions {
       60'000};                       ///< The longest outage that a call survives.
   std::int32_t priority = 0;         ///< From -100 to 100; higher is scheduled first.
   std::vector<std::string> nodes{};  ///< The names or addresses of the nodes to use; empty for all.
+  // These describe the jobs that the client submits; see Client::annotate_job().
+  std::string run_name{};  ///< If empty, the coordinator chooses a name.
+  std::vector<std::string> tags{};
+  std::string note{};
   /// Without TLS, treats every server but this account's running `gradmill up` as unreachable, so
   /// that a process that later takes its port receives no data.
   bool own_cluster_only = false;
@@ -122,6 +126,11 @@ class Client {
   [[nodiscard]] std::string jobs() const;
   /// Returns the current JobStatus.
   [[nodiscard]] std::string job(const std::string& id) const;
+  /// Changes those of a job's name, tags and note that are set.
+  void annotate_job(const std::string& id,
+                    const std::optional<std::string>& name,
+                    const std::optional<std::vector<std::string>>& tags = {},
+                    const std::optional<std::string>& note = {}) const;
   /// Waits until a job has ended, successfully or not, and returns its JobStatus.
   [[nodiscard]] std::string wait_for_job(const std::string& id) const;
   /// These three commands return once they have taken effect.

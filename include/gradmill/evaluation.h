@@ -28,7 +28,7 @@ struct EvaluationInput {
                                    const EvaluationOptions& options = {},
                                    const RunOptions& run = {});
 
-/// Converts a result of evaluate() to a self-contained HTML page.
-[[nodiscard]] std::string evaluation_html(std::string_view json);
+/// Converts a result of evaluate() or Model::training_summary() to a self-contained HTML page.
+[[nodiscard]] std::string report_html(std::string_view json);
 
 }  // namespace gradmill

@@ -107,6 +107,8 @@ class Model {
   [[nodiscard]] std::map<std::string, double> metrics() const;
   /// Returns the candidates that training compared, without their times; see TrainResult.
   [[nodiscard]] Leaderboard leaderboard() const;
+  /// Returns the JSON of the struct TrainingSummary in thrift/web.thrift; see report_html().
+  [[nodiscard]] std::string training_summary() const;
   /// Returns the combinations of columns whose target statistics the model uses, such as
   /// "origin × destination × departure (hour)".
   [[nodiscard]] std::vector<std::string> crosses() const;
@@ -164,6 +166,12 @@ class Model {
                                              std::size_t row,
                                              const ShapleyOptions& shapley = {},
                                              const RunOptions& options = {}) const;
+  /// Returns the mean prediction for a sample of `data` if `column` is set to each of several of
+  /// its values. The column must be numeric, a date or categorical.
+  [[nodiscard]] DependenceResult partial_dependence(Dataset data,
+                                                    const std::string& column,
+                                                    const DependenceOptions& dependence = {},
+                                                    const RunOptions& options = {}) const;
 
  private:
   friend struct pipeline::ApiAccess;

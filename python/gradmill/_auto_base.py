@@ -18,15 +18,16 @@ from sklearn.utils.validation import check_is_fitted
 from gradmill import _cluster, _core, _explanation
 from gradmill._cluster import BaseClient, Progress
 from gradmill._diagnostics import in_python_terms, raise_row_error, warn_all
+from gradmill._display import ModelDisplay
 from gradmill._items import is_item_list, read_items
 from gradmill._leaderboard import Leaderboard
 from gradmill._progress import progress_bar
-from gradmill._recipe import RECIPE_CONSTRAINTS, option_text, option_values
+from gradmill._recipe import RECIPE_CONSTRAINTS, engine_seed, option_text, option_values
 from gradmill._tables import Table, is_path
 from gradmill._threads import thread_count
 
 
-class AutoEstimator(BaseEstimator, ABC):
+class AutoEstimator(ModelDisplay, BaseEstimator, ABC):
     """The base class of AutoClassifier and AutoRegressor, which document the parameters."""
 
     _parameter_constraints: ClassVar[dict[str, Any]] = {
@@ -193,13 +194,15 @@ class AutoEstimator(BaseEstimator, ABC):
     def feature_importances_(self) -> NDArray[np.float64]:
         """The permutation importance of each column, scaled to a sum of 1.
 
-        Training measures it on a sample of its rows. A model with more than 200 features, or with a
-        backbone, lacks this attribute; `permutation_importance` works for every model.
+        Training measures it on a sample of its own rows, which overrates columns that the model has
+        memorised, such as one with many categories. Prefer `permutation_importance` on other rows.
+        A model with more than 200 features, or with a backbone, lacks this attribute.
         """
         losses = np.maximum(self._fitted_model().importances, 0.0)
         if losses.size == 0:
             raise AttributeError(
-                "this model has no feature_importances_; call permutation_importance instead"
+                "a model with a backbone, very few rows or more than 200 features has no "
+                "feature_importances_; call permutation_importance instead"
             )
         return np.asarray(losses / (losses.sum() or 1))
 
@@ -289,6 +292,54 @@ class AutoEstimator(BaseEstimator, ABC):
         result = _core.shapley_values(model, table.to_dataset(), row, options, threads)
         warn_all(result.warnings)
         return _explanation.shapley_arrays(result, model.input_names, self._arrange_outputs)
+
+    def partial_dependence(
+        self,
+        X: Any,
+        feature: str | int,
+        *,
+        grid_resolution: int = 20,
+        max_samples: int = 1000,
+        random_state: int | np.random.RandomState | None = 1,
+    ) -> Bunch:
+        """Return the mean prediction if one column is set to each of several of its values.
+
+        Parameters
+        ----------
+        X : array-like or table of shape (n_samples, n_features)
+            The rows to average over. They also supply the values.
+        feature : str or int
+            The name or zero-based position of a numeric, date or categorical column.
+        grid_resolution : int, default=20
+            The maximum number of values. If there are more, these are evenly spaced percentiles
+            from the 5th to the 95th, or the most frequent categories.
+        max_samples : int, default=1000
+            The maximum number of rows to average over.
+        random_state : int, RandomState instance or None, default=1
+            Controls sampling.
+
+        Returns
+        -------
+        Bunch
+            `grid_values` has the values. For each of them, `average` has the mean result of
+            `predict_proba`, or of a regressor's `predict`.
+        """
+        model = self._fitted_model()
+        names = model.input_names
+        if not isinstance(feature, str):
+            check_scalar(feature, "feature", Integral, min_val=0, max_val=len(names) - 1)
+            feature = names[feature]
+        options = _core.DependenceOptions()
+        options.points = check_scalar(grid_resolution, "grid_resolution", Integral, min_val=2)
+        options.sample_rows = check_scalar(max_samples, "max_samples", Integral, min_val=2)
+        options.seed = engine_seed(random_state)
+        data = self._read_input(X).to_dataset()
+        result = _core.partial_dependence(model, data, feature, options, thread_count(self.n_jobs))
+        warn_all(result.warnings)
+        return Bunch(
+            grid_values=_explanation.grid_values(result),
+            average=self._arrange_outputs(np.array(result.means)),
+        )
 
     def save(self, path: str | os.PathLike[str]) -> None:
         """Write the model, including its feature encoding, as the `gradmill` command does.

@@ -16,7 +16,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from gradmill import _core
-from gradmill._cluster import BaseClient, StrPath
+from gradmill._cluster import BaseClient, StrPath, as_list
 from gradmill._diagnostics import (
     Diagnostic,
     DiagnosticWarning,
@@ -67,6 +67,12 @@ class Client(BaseClient):
         The priority of fits, from -100 to 100. Higher priorities are scheduled first.
     node_filter : sequence of str, default=()
         The names or addresses of the nodes that fit and predict; by default, all nodes.
+    run_name : str, default=""
+        A readable name for the jobs that this client submits. By default, they are numbered.
+    tags : sequence of str, default=()
+        Their tags, by which the web UI filters runs.
+    note : str, default=""
+        A free-text note about them.
     """
 
     def nodes(self) -> list[Record]:
@@ -84,6 +90,17 @@ class Client(BaseClient):
     def wait_for_job(self, job_id: str) -> Record:
         """Wait until a job has ended, successfully or not, and return its status."""
         return _record(self._handle().wait_for_job(job_id))
+
+    def annotate_job(
+        self,
+        job_id: str,
+        *,
+        name: str | None = None,
+        tags: Sequence[str] | None = None,
+        note: str | None = None,
+    ) -> None:
+        """Change the name, tags or note in a job's ``["run"]``. None keeps the current value."""
+        self._handle().annotate_job(job_id, name, None if tags is None else as_list(tags), note)
 
     def cancel_job(self, job_id: str) -> None:
         """Cancel a job. A `fit` that waits for it raises RuntimeError."""

@@ -34,6 +34,9 @@ class BaseClient:
     reconnect_timeout: float = 60
     priority: int = 0
     node_filter: Sequence[str] = ()
+    run_name: str = ""
+    tags: Sequence[str] = ()
+    note: str = ""
 
     def __post_init__(self) -> None:
         if not isinstance(self.address, str) or not self.address:
@@ -45,15 +48,16 @@ class BaseClient:
 
     def _handle(self) -> _core.Client:
         options = _core.ClientOptions()
-        options.coordinators = _as_list(self.address)
+        options.coordinators = as_list(self.address)
         options.own_cluster_only = isinstance(self.address, _OwnAddress)
         options.tls_cert = os.fspath(self.tls_cert)
         options.tls_key = os.fspath(self.tls_key)
         options.tls_ca = os.fspath(self.tls_ca)
-        options.tls_coordinators = _as_list(self.tls_coordinators)
+        options.tls_coordinators = as_list(self.tls_coordinators)
         options.reconnect_timeout = timedelta(seconds=self.reconnect_timeout)
         options.priority = self.priority
-        options.nodes = _as_list(self.node_filter)
+        options.nodes = as_list(self.node_filter)
+        options.run_name, options.tags, options.note = self.run_name, as_list(self.tags), self.note
         return _core.Client(options)
 
 
@@ -92,8 +96,11 @@ def _handle_of(cluster: str | BaseClient) -> _core.Client:
     return (cluster if isinstance(cluster, BaseClient) else BaseClient(cluster))._handle()
 
 
-def _as_list(names: Sequence[str]) -> list[str]:
-    return [name.strip() for name in names.split(",")] if isinstance(names, str) else list(names)
+def as_list(names: Sequence[str]) -> list[str]:
+    """Accept names as a sequence, or as one string with commas."""
+    if isinstance(names, str) and names:
+        return [name.strip() for name in names.split(",")]
+    return list(names)
 
 
 def _ignore(progress: _core.JobProgress) -> None:

@@ -15,6 +15,7 @@ from gradmill import _core
 from gradmill._auto_base import AutoEstimator
 from gradmill._columns import format_object
 from gradmill._diagnostics import Diagnostic, DiagnosticWarning
+from gradmill._display import framed_report
 from gradmill._item_model import ItemModel
 from gradmill._items import read_items
 from gradmill._loading import LoadedModel, load
@@ -31,11 +32,15 @@ class Evaluation(dict[str, Any]):
     Each entry of ``result["models"]`` has `metrics` and their `difference` from the first model,
     as ``{name: {"value": ..., "lower": ..., "upper": ...}}``. It also has `classes` and
     `confusion`, or `residuals`. Each entry of ``result["groups"]`` has `models` of its own.
+    ``result["baseline"]`` has the metrics of a constant prediction. A notebook shows the report.
     """
 
     def save_html(self, path: str | os.PathLike[str]) -> None:
         """Write a self-contained page with all tables and plots."""
-        Path(path).write_text(_core.evaluation_html(json.dumps(self)), encoding="utf-8")
+        Path(path).write_text(_core.report_html(json.dumps(self)), encoding="utf-8")
+
+    def _repr_html_(self) -> str:
+        return framed_report(self, "Evaluation")
 
     def __repr__(self) -> str:
         lines = [f"Evaluation on {self['rows']} rows"]

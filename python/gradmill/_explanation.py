@@ -54,3 +54,13 @@ def shapley_arrays(
         standard_errors=np.abs(arrange(errors) - offset),
         base_values=arrange(np.array([result.base_values]))[0],
     )
+
+
+def grid_values(result: _core.DependenceResult) -> NDArray[Any]:
+    """Return the values of a partial dependence as floats, times or strings."""
+    if result.type == "category":
+        return np.array(result.values, dtype=object)
+    numbers = np.array(result.numbers)
+    if result.type == "date":
+        return (numbers * 1e6).round().astype(np.int64).astype("datetime64[us]")
+    return numbers

@@ -13,6 +13,7 @@ from sklearn.utils import Tags
 from gradmill import _cluster, _core
 from gradmill._cluster import BaseClient
 from gradmill._diagnostics import in_python_terms, warn_all
+from gradmill._display import ModelDisplay
 from gradmill._item_model import ItemModel
 from gradmill._items import read_items
 from gradmill._labels import check_labels, class_options, parse_labels
@@ -23,7 +24,7 @@ from gradmill._threads import thread_count
 
 
 @with_training_options(without={"tables"})
-class ImageClassifier(ItemModel, ClassifierMixin, BaseEstimator):
+class ImageClassifier(ModelDisplay, ItemModel, ClassifierMixin, BaseEstimator):
     """A classifier on a frozen or fine-tuned pretrained network, or a CNN trained from scratch.
 
     It trains the same model as `gradmill train DIRECTORY` and needs `gradmill[pretrained]`.

@@ -4,6 +4,7 @@ from collections.abc import Callable
 from typing import Any
 
 from gradmill import _core
+from gradmill._display import framed_report
 
 _FORMATS: dict[str, Callable[[Any], str]] = {
     "candidate": str,
@@ -24,6 +25,8 @@ class Leaderboard(list[dict[str, Any]]):
     ----------
     metric : str
         The name of the scores.
+    validation : str
+        How they were measured: "cross-validated", "out-of-time", or "" for a validation set.
     score, baseline : float or None
         The scores of the whole model and of a constant prediction.
     latency : float or None
@@ -38,11 +41,15 @@ class Leaderboard(list[dict[str, Any]]):
         keys = [*_FORMATS, "hyperparameters"]
         super().__init__({key: getattr(entry, key) for key in keys} for entry in board.candidates)
         self.metric = board.metric
+        self.validation = board.validation
         self.score = board.score
         self.baseline = board.baseline
         self.latency = board.latency
         self.unlimited_latency = board.unlimited_latency
         self.loss_increase = board.loss_increase
+
+    def _repr_html_(self) -> str | None:
+        return framed_report({**vars(self), "candidates": self}, "Leaderboard") if self else None
 
     def __repr__(self) -> str:
         columns = []

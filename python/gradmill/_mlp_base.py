@@ -72,7 +72,8 @@ class BaseMLP(BaseEstimator, ABC):
                 f"cluster was withdrawn from {cls.__name__}; AutoClassifier and AutoRegressor "
                 "train on a cluster"
             )
-        return super().__new__(cls)
+        created: Self = super().__new__(cls)
+        return created
 
     def fit(self, X: Any, y: ArrayLike, sample_weight: ArrayLike | None = None) -> Self:
         """Train the network and return the estimator.
@@ -195,7 +196,7 @@ class BaseMLP(BaseEstimator, ABC):
         )
         if len(rows) < 2:
             raise ValueError("early stopping needs two validation rows; raise validation_fraction")
-        return np.sort(rows)
+        return np.asarray(np.sort(rows))
 
     def _fit_options(
         self, targets: Targets, random: np.random.RandomState, *, incremental: bool

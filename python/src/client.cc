@@ -78,6 +78,9 @@ void bind_client(nb::module_& module) {
       .def_rw("tls_coordinators", &ClientOptions::tls_coordinators)
       .def_rw("reconnect_timeout", &ClientOptions::reconnect_timeout)
       .def_rw("priority", &ClientOptions::priority)
+      .def_rw("run_name", &ClientOptions::run_name)
+      .def_rw("tags", &ClientOptions::tags)
+      .def_rw("note", &ClientOptions::note)
       .def_rw("nodes", &ClientOptions::nodes);
 
   nb::class_<ServedPredictions>(module, "ServedPredictions")
@@ -115,6 +118,12 @@ void bind_client(nb::module_& module) {
       .def("cancel_job", remote_call(&Client::cancel_job))
       .def("pause_job", remote_call(&Client::pause_job))
       .def("resume_job", remote_call(&Client::resume_job))
+      .def("annotate_job",
+           remote_call(&Client::annotate_job),
+           nb::arg("id"),
+           nb::arg("name").none(),
+           nb::arg("tags").none(),
+           nb::arg("note").none())
       .def("delete_job", remote_call(&Client::delete_job))
       .def("models", remote_call(&Client::models))
       .def("model", remote_call(&Client::model))

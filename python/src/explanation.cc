@@ -1,4 +1,4 @@
-// Binds evaluation, permutation importance and Shapley values.
+// Binds evaluation, permutation importance, Shapley values and partial dependence.
 #include <cstddef>
 #include <utility>
 
@@ -36,7 +36,7 @@ void bind_evaluation(nb::module_& module) {
           return evaluate(std::move(inputs), options, {threads, stop});
         });
       });
-  module.def("evaluation_html", &evaluation_html);
+  module.def("report_html", &report_html);
 }
 
 void bind_importance(nb::module_& module) {
@@ -98,12 +98,39 @@ void bind_shapley(nb::module_& module) {
       "Explain one row, leaving the data set empty.");
 }
 
+void bind_dependence(nb::module_& module) {
+  nb::class_<DependenceOptions>(module, "DependenceOptions")
+      .def(nb::init<>())
+      .def_rw("points", &DependenceOptions::points)
+      .def_rw("sample_rows", &DependenceOptions::sample_rows)
+      .def_rw("seed", &DependenceOptions::seed);
+  nb::class_<DependenceResult>(module, "DependenceResult")
+      .def_ro("type", &DependenceResult::type)
+      .def_ro("values", &DependenceResult::values)
+      .def_ro("numbers", &DependenceResult::numbers)
+      .def_ro("means", &DependenceResult::means)
+      .def_ro("warnings", &DependenceResult::warnings);
+  module.def(
+      "partial_dependence",
+      [](const Model& model,
+         Dataset& data,
+         const std::string& column,
+         const DependenceOptions& options,
+         int threads) {
+        return run_interruptible([&](const std::stop_token& stop) {
+          return model.partial_dependence(std::move(data), column, options, {threads, stop});
+        });
+      },
+      "Vary one column, leaving the data set empty.");
+}
+
 }  // namespace
 
 void bind_explanations(nb::module_& module) {
   bind_evaluation(module);
   bind_importance(module);
   bind_shapley(module);
+  bind_dependence(module);
 }
 
 }  // namespace gradmill::python

@@ -156,6 +156,7 @@ void bind_model(nb::module_& module) {
       .def_prop_ro("metrics", &Model::metrics)
       .def_prop_ro("leaderboard", &Model::leaderboard)
       .def_prop_ro("crosses", &Model::crosses)
+      .def("training_summary", &Model::training_summary)
       .def_prop_ro("importances", &Model::importances)
       .def_prop_ro("warnings", &Model::warnings)
       .def_prop_ro("parameters_sha256", &Model::parameters_sha256)

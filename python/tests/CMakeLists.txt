@@ -10,8 +10,8 @@ endfunction()
 
 # One CTest test per file, so that the files run in parallel. Short files share a process, because importing
 # scikit-learn is much of their cost.
-set(short_files finetune_input intervals leaderboard login ordinary_files prediction_cli progress reference safeguards
-                serve storage story tables)
+set(short_files finetune_input intervals leaderboard login ordinary_files prediction_cli progress reference runs
+                safeguards serve storage story tables)
 list(TRANSFORM short_files REPLACE "^(.+)$" "${CMAKE_CURRENT_SOURCE_DIR}/test_\\1.py")
 gradmill_pytest(short_files 900 -m "not slow" ${short_files})
 file(GLOB files CONFIGURE_DEPENDS test_*.py)

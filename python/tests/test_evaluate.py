@@ -208,5 +208,5 @@ def test_the_command_and_its_report(tmp_path, monkeypatch):
     assert max(map(len, text.splitlines())) <= 100
     expected.save_html("python.html")
     for name in ("cli.html", "python.html"):
-        embedded = re.search('id="evaluation">([^<]*)</script>', (tmp_path / name).read_text())
+        embedded = re.search('id="content"[^>]*>([^<]*)</script>', (tmp_path / name).read_text())
         assert json.loads(embedded[1]) == expected

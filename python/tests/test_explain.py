@@ -1,4 +1,4 @@
-"""Permutation importance and Shapley values, against scikit-learn, shap and their definition."""
+"""Importances, Shapley values and partial dependence, against scikit-learn and shap."""
 
 import os
 import subprocess
@@ -10,7 +10,7 @@ import pandas as pd
 import pytest
 from harness import Deployment
 from numpy.testing import assert_allclose
-from sklearn.inspection import permutation_importance
+from sklearn.inspection import partial_dependence, permutation_importance
 
 import gradmill
 from gradmill import AutoClassifier, AutoRegressor
@@ -163,6 +163,49 @@ def test_the_command_agrees_with_python_on_other_threads(cli, parcels, classifie
     assert X.zone[1] in text
 
 
+@pytest.mark.parametrize("column", ["weight", "zone"])
+def test_partial_dependence_agrees_with_scikit_learn(parcels, classifier, regressor, column):
+    X = parcels[0]
+    for model in classifier, regressor:
+        ours = model.partial_dependence(X, column)
+        theirs = partial_dependence(
+            model, X, [column], custom_values={column: ours.grid_values}, method="brute"
+        )
+        positive = ours.average[:, 1] if model is classifier else ours.average
+        assert_allclose(positive, theirs.average[0], atol=1e-6)
+        assert np.ptp(positive) > 0.2
+    if column == "zone":
+        assert list(ours.grid_values) == list(X.zone.value_counts().index)
+    else:
+        shares = np.linspace(0.05, 0.95, 20)
+        assert_allclose(
+            ours.grid_values, X.weight.quantile(shares, interpolation="lower"), atol=0.03
+        )
+
+
+def test_partial_dependence_orders_dates_by_time():
+    days = pd.date_range("2023-11-01", periods=200)
+    X = pd.DataFrame({"day": days.strftime("%d/%m/%Y"), "noise": np.arange(200) % 7})
+    result = AutoRegressor(**SMALL).fit(X, np.arange(200.0)).partial_dependence(X, 0)
+    assert set(result.grid_values) < set(days.to_numpy().astype("datetime64[us]"))
+    assert_allclose(result.average, (pd.DatetimeIndex(result.grid_values) - days[0]).days, atol=20)
+
+
+def test_the_command_shows_the_partial_dependence(cli, parcels, classifier):
+    command = ["explain", "late", "unlabelled.csv", "--column", "weight", "--points", 5]
+    shown = cli.client(*command, "--threads", 3, at="")
+    expected = classifier.partial_dependence(parcels[0], "weight", grid_resolution=5)
+    assert shown["outputs"] == ["probability of yes"]
+    assert shown["numbers"] == expected.grid_values.tolist()
+    assert_allclose(shown["means"], expected.average[:, 1:], atol=1e-7)
+    assert cli.run("gradmill", *command).stdout.split()[:4] == [
+        "weight",
+        "probability",
+        "of",
+        "yes",
+    ]
+
+
 def test_a_registered_model_and_a_stored_table(cli):
     cli.add_coordinator("--state-dir", "state")
     cli.client("model", "import", "delay.safetensors", "--model", "registered")
@@ -194,6 +237,9 @@ def test_a_malformed_row_is_skipped_but_keeps_its_number(cli):
         ("late all.csv --metric r2", "not available for classification"),
         ("late all.csv --metric auc --sample-size 2 --repeats 50", "auc is undefined"),
         ("late all.csv --class yes", "requires --row"),
+        ("late all.csv --column id", "does not use a column 'id'"),
+        ("late all.csv --column zone --row 1", "cannot be used with --row"),
+        ("late all.csv --points 3", "requires --column"),
         ("late all.csv --row 1 --class maybe", "unknown label"),
         ("delay all.csv --row 1 --class yes", "requires a classifier"),
     ],

@@ -70,11 +70,12 @@ std::string evaluate(std::vector<EvaluationInput> inputs,
       return pipeline::input_to_evaluate(input, loaded.signature(), keep);
     };
     builder.add(input.name, loaded, read, predicting);
+    builder.describe_training(input.model.training_summary());
   }
   return pipeline::report_text(
       pipeline::evaluation_report(std::move(builder).finish(), name, options, predicting));
 }
 
-std::string evaluation_html(std::string_view json) { return pipeline::report_html(json); }
+std::string report_html(std::string_view json) { return pipeline::report_html(json); }
 
 }  // namespace gradmill

@@ -16,7 +16,9 @@
 #include "model/evaluation/plots.h"
 #include "model/evaluation/prediction_intervals.h"
 #include "model/evaluation/trained_model.h"
+#include "model/evaluation/training_summary.h"
 #include "model/exchange/model_format.h"
+#include "model/explanation/dependence.h"
 #include "model/explanation/importance.h"
 #include "model/explanation/shapley.h"
 #include "model/monitoring/drift.h"
@@ -256,6 +258,11 @@ std::map<std::string, double> Model::metrics() const {
   return evaluation::stored_metrics(impl_->file);
 }
 
+std::string Model::training_summary() const {
+  return evaluation::training_summary(impl_->file,
+                                      impl_->loaded->signature().encoder.header().targets);
+}
+
 std::vector<std::string> Model::crosses() const { return evaluation::stored_crosses(impl_->file); }
 
 std::vector<double> Model::importances() const {
@@ -409,6 +416,22 @@ ImportanceResult Model::permutation_importance(Dataset features,
   pipeline::PredictionInput input = dataset_input(*impl_->loaded, features);
   pipeline::set_targets(input.table, std::move(targets), target_names());
   return importance_with_warnings(*impl_->loaded, input, importance, options);
+}
+
+DependenceResult Model::partial_dependence(Dataset data,
+                                           const std::string& column,
+                                           const DependenceOptions& dependence,
+                                           const RunOptions& options) const {
+  const pipeline::PredictionInput input = dataset_input(*impl_->loaded, data);
+  DependenceResult result =
+      model::partial_dependence(*impl_->loaded,
+                                input.table,
+                                input.incomplete,
+                                column,
+                                dependence,
+                                {pipeline::thread_count(options), options.stop});
+  result.warnings = input.all_warnings();
+  return result;
 }
 
 ShapleyResult Model::shapley_values(Dataset data,

@@ -9,6 +9,7 @@
 #include "model/evaluation/measurement.h"
 #include "model/evaluation/plots.h"
 #include "model/evaluation/trained_model.h"
+#include "model/evaluation/training_summary.h"
 #include "model/explanation/importance.h"
 #include "model/formats/shard_blob.h"
 #include "model/monitoring/training_profile.h"
@@ -169,6 +170,7 @@ TrainingOutputs::TrainingOutputs(std::string id,
                                  std::span<const RoundReport> reports)
     : job(std::move(id)),
       specification(definition.specification),
+      rows(definition.rows()),
       round(state.summary.best_round > 0 ? state.summary.best_round : state.summary.round),
       candidates(state.summary.candidates) {
   for (const auto& [key, output] : state.outputs) {
@@ -220,6 +222,7 @@ AssembledModel assemble_model(const TrainingOutputs& outputs,
       evaluation::trained_model(specification, outcome, trained), specification, results, load);
   evaluation::add_crosses(specification, load, file);
   file.metadata["parameters_sha256"] = formats::parameters_digest(file).hex();
+  file.metadata[evaluation::kTrainingRowsKey] = std::to_string(outputs.rows);
   file.metadata[evaluation::kPlotsKey] = evaluated.plots;
   store_prediction_profile(file, evaluated.confusions);
   store_importance(file, specification, results, trained.selection, load, stop);

@@ -24,6 +24,7 @@ struct TrainingOutputs {
 
   std::string job;
   std::shared_ptr<const JobSpecification> specification;
+  std::uint64_t rows;            ///< The training rows.
   std::uint32_t round;           ///< The round or fit that completed the model; 0 if there is none.
   std::vector<BlobRef> results;  ///< See evaluation::trained_members().
   std::map<std::uint32_t, double> errors;   ///< The validation errors by round.

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <numeric>
 #include <optional>
 #include <string>
 #include <vector>
@@ -90,7 +91,8 @@ struct Summary {
   std::optional<Digest> parameters{};
   Metrics metrics{};
   std::string quality_warning{};
-  std::string leaderboard{};  ///< With times; see encode_leaderboard().
+  /// With times; see encode_leaderboard(). Until there is a model, an ensemble's is provisional.
+  std::string leaderboard{};
 };
 
 /// The most blobs that one entry may have.
@@ -119,6 +121,10 @@ inline constexpr std::uint64_t kEvaluationOutput = kModelOutput + 2;
 struct Definition {
   std::shared_ptr<const JobSpecification> specification;
   std::vector<std::uint64_t> shard_rows;  ///< The row count of each shard; empty for a SourcePlan.
+
+  [[nodiscard]] std::uint64_t rows() const {
+    return std::accumulate(shard_rows.begin(), shard_rows.end(), std::uint64_t{0});
+  }
 };
 
 /// The definition with which a job continues. Its inputs are already stored.

@@ -11,6 +11,7 @@
 #include "protocol/file_name.h"
 #include "protocol/job_priority.h"
 #include "protocol/node_filter.h"
+#include "protocol/run_info.h"
 
 namespace gradmill {
 
@@ -35,6 +36,7 @@ struct SubmitOptions {
   std::optional<BlobRef> more_inputs{};
   std::uint64_t more_input_count = 0;  ///< Only the coordinator sets it.
   StoredOutput output{};
+  RunInfo run{};
 
   /// Sets `inputs` and `more_inputs`. Appends the latter's blob, if there is one, to `uploads`.
   void record_inputs(std::vector<FileRef> files, std::vector<Blob>& uploads);

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <utility>
 
 namespace gradmill {
@@ -14,6 +15,7 @@ struct ValidationResult {
   std::uint64_t rows_left_out = 0;  ///< Rows whose target or prediction is too large for the model.
   std::optional<double> cost{};     ///< Metric::cost() of the job's metric, if it has one.
   std::optional<double> score{};    ///< The value of that metric.
+  std::string leaderboard{};        ///< The encoded, provisional leaderboard of an ensemble.
 
   /// Orders validated rounds; lower is better. Skipped rows are the hardest ones, so a round that
   /// skips more of them never ranks better.

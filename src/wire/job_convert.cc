@@ -19,6 +19,16 @@ Error job_error(const JobStatus& status) {
   return gradmill::job_error(status.reason, encode_diagnostic(from_wire(status.cause)));
 }
 
+RunInfo to_wire(const gradmill::RunInfo& run) {
+  RunInfo to;
+  to.name = run.name;
+  to.tags = run.tags;
+  to.note = run.note;
+  to.data = run.data;
+  to.options = run.options;
+  return to;
+}
+
 SubmitJobRequest to_wire(const std::string& id,
                          const JobSpecification& specification,
                          const gradmill::SubmitOptions& options) {
@@ -40,18 +50,21 @@ SubmitJobRequest to_wire(const std::string& id,
     }
   }
   to.nodes = options.nodes;
+  to.run = to_wire(options.run);
   to.priority = options.priority.level;
   to.weight = static_cast<std::int32_t>(options.priority.weight);
   return to;
 }
 
 gradmill::SubmitOptions submit_options_from(const SubmitJobRequest& request) {
+  const RunInfo& run = request.run;
   gradmill::SubmitOptions options = {
       .model = request.model,
       .priority = {.level = request.priority,
                    .weight = unsigned_from<std::uint32_t>(request.weight, "the weight")},
       .inputs = file_refs_from(request.inputs),
-      .nodes = request.nodes};
+      .nodes = request.nodes,
+      .run = {run.name, run.tags, run.note, run.data, run.options}};
   if (request.__isset.more_inputs) {
     options.more_inputs = blob_from(request.more_inputs, "the list of input files");
   }

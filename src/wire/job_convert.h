@@ -18,6 +18,8 @@ namespace gradmill::wire {
 /// Returns the error that stands for a failed job.
 [[nodiscard]] Error job_error(const JobStatus& status);
 
+[[nodiscard]] RunInfo to_wire(const gradmill::RunInfo& run);
+
 [[nodiscard]] SubmitJobRequest to_wire(const std::string& id,
                                        const JobSpecification& specification,
                                        const gradmill::SubmitOptions& options);

@@ -142,7 +142,7 @@ TEST(Command, ErrorsNameTheInvalidArgument) {
        "--model is required; see gradmill job submit"},
       {at({"job", "submit", "predict", "--model", "m"}),
        "--data is required; see gradmill job submit"},
-      {at({"job", "set", "j"}), "--batch-size is required; see gradmill job set --help"},
+      {at({"job", "set", "j"}), "give either --batch-size, or any of --name"},
       {at({"job", "set", "j", "--batch-size", "0"}), "--batch-size: '0' is not"},
       {at({"job", "set", "j", "--batch-size", "1000001"}), "--batch-size: '1000001' is not"},
       {at({"gc", "--keep-jobs", "x"}), "--keep-jobs: 'x' is not an integer"},

@@ -135,7 +135,7 @@ TEST_F(JobCommandsTest, ListPrintsTableOrJsonArray) {
                 "-      2023-11-1"),
       0U)
       << line;
-  EXPECT_TRUE(line.ends_with("  1.2 s       -     -  diverged")) << line;
+  EXPECT_TRUE(line.ends_with("  1.2 s       -     -  diverged  -     -")) << line;
 
   EXPECT_EQ(run({"job", "ls", "--limit", "1", "--format", "json"}), 0);
   EXPECT_EQ(json().size(), 1U);

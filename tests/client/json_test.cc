@@ -21,6 +21,7 @@ using nlohmann::json;
 /// Returns the names of the only fields that may be null.
 const std::set<std::string>& may_be_null() {
   static const std::set<std::string> kNames = {"previous_champion",
+                                               "provisional_leaderboard",
                                                "problem",
                                                "output",
                                                "accuracy",

@@ -19,6 +19,7 @@
 #include "model/formats/small_model.h"
 #include "pipeline/plan/budget.h"
 #include "pipeline/test_tables.h"
+#include "protocol/promotion.h"
 #include "sweep.h"
 
 namespace gradmill::pipeline {
@@ -342,7 +343,7 @@ TEST(LocalTraining, BeatsTheBaselineOrWarnsOnAnyTable) {
       const job::AssembledModel result = train_locally(job);
       // A label that is derived from a column can look like a leak, which promises a good score
       // too.
-      if (result.quality_warning.empty() || job.specification.training().table.suspects_leak) {
+      if (allows_automatic_promotion(decode_diagnostic(result.quality_warning))) {
         ++good;
         const Metrics& metrics = result.metrics;
         EXPECT_GT(metrics.contains("r2") ? metrics.at("r2") : metrics.at("balanced_accuracy") - 0.5,

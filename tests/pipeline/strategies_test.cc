@@ -85,8 +85,9 @@ class ShuffledEnsemble : public job::KindDriver {
       settle();
     }
     const job::AssembledModel expected = train_locally(training, {.threads = 2});
-    const job::AssembledModel actual =
-        job::assemble_model({"", definition, durable, reports}, load);
+    // Some tests pretend to have more rows, which the model would record.
+    const job::AssembledModel actual = job::assemble_model(
+        {"", define_planned_job(training.specification, load), durable, reports}, load);
     EXPECT_EQ(formats::parameters_digest(actual.file), formats::parameters_digest(expected.file));
     EXPECT_EQ(actual.file.metadata, expected.file.metadata);
     EXPECT_EQ(actual.quality_warning, expected.quality_warning);

@@ -23,7 +23,8 @@ ROLES = {
         modelStatistics predict revokeToken servedModel signOut""",
     "operator": """addNode collectGarbage controlJob deleteData deleteJob deleteModel describeData importModel evaluateModels
         listData promoteModel removeNode rollbackModel setBatchRows setFaults setPolicy setScheduling submitJob uploadData
-        commitFiles deleteFiles getFiles locateFile getPreparation jobItems jobTable modelExample""",
+        commitFiles deleteFiles getFiles locateFile getPreparation jobItems jobTable modelExample
+        modelDependence annotateJob""",
     "admin": "addUser changeUser deleteUser listAudit listUsers createJoinToken listCredentials revokeCredential",
 }
 
@@ -124,6 +125,9 @@ class Description(Case):
         for name in ("evaluateModels", "evaluateModels.report"):
             for model, status in ("fruit", 200), ("price", 200), ("no", 404):
                 self.call(name, status, {"models": [model], "data_id": self.known["data_id"]})
+        self.assertEqual(self.call("annotateJob", body={"tags": ["a"]})["tags"], ["a"])
+        column = self.ok("GET models/price/importance")["columns"][0]["name"]
+        self.assertGreater(len(self.call("modelDependence", model="price", column=column)["means"]), 1)
         self.call("jobTable", job_id="rows")
         self.assertEqual(len(self.call("jobPredictions", job_id="rows", first_row=50)["predictions"]), 10)
         for name, (method, _, _) in self.operations.items():
@@ -133,7 +137,7 @@ class Description(Case):
     def break_each(self):
         unknown = dict(job_id="no", model="no", reference="no@1", node="127.0.0.1:1", name="no", data_id="no", token_id="no",
                        preparation_id="no")
-        bodies = {"setBatchRows": {"batch_rows": 1}, "rollbackModel": {"from_version": 1}}
+        bodies = {"setBatchRows": {"batch_rows": 1}, "rollbackModel": {"from_version": 1}, "annotateJob": {}}
         for name, (method, path, about) in self.operations.items():
             kind = {"Content-Type": next(iter(about["requestBody"]["content"]))} if "requestBody" in about else {}
             self.call(name, 400, b"{" if kind else None, kind, nonsense=1)

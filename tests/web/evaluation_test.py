@@ -4,6 +4,7 @@ import csv
 import http.client
 import io
 import json
+import re
 import socket
 
 import numpy as np
@@ -53,7 +54,8 @@ class Evaluation(Case):
         self.assertEqual(result["models"][1]["difference"]["auc"], {"value": 0, "lower": 0, "upper": 0})
         report = self.folder / "report.html"
         self.client("evaluate", "penguins", "copy", data, "--by", "island", "--output", str(report))
-        self.assertTrue(self.ok("POST evaluations:report", request) == report.read_bytes())
+        pages = self.ok("POST evaluations:report", request), report.read_bytes()
+        self.assertEqual(len({re.sub(rb'data-created="\d+"', b"", page) for page in pages}), 1)
         self.refused(400, "no column 'isle'", "POST evaluations", {**request, "by": "isle"})
         self.refused(404, "absent", "POST evaluations", {**request, "models": ["absent"]})
 

@@ -157,6 +157,15 @@ void Client::resume_job(const std::string& id) const {
   });
 }
 
+void Client::annotate_job(const std::string& id,
+                          const std::optional<std::string>& name,
+                          const std::optional<std::vector<std::string>>& tags,
+                          const std::optional<std::string>& note) const {
+  client::Session(options_).run(stop_, [&](client::CoordinatorClient& link) {
+    client::annotate_job(link, id, name, tags, note);
+  });
+}
+
 void Client::delete_job(const std::string& id) const {
   client::Session(options_).run(stop_, [&](client::CoordinatorClient& link) {
     link.call(&client::Service::deleteJob, [&](auto& request) { request.job_id = id; });

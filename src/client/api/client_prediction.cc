@@ -105,7 +105,8 @@ AcceptedJob Client::submit_prediction(const std::string& reference,
     SubmitOptions submission = {.model = reference,
                                 .priority = {.level = options_.priority},
                                 .nodes = options_.nodes,
-                                .output = request.output};
+                                .output = request.output,
+                                .run = {options_.run_name, options_.tags, options_.note}};
     submission.record_inputs(job->inputs, job->blobs);
     link.submit(wire::to_wire(id, job->specification, submission),
                 client::blob_source_of(job->specification, job->blobs),

@@ -35,9 +35,12 @@ client::StatusCallback status_reporter(const pipeline::ProgressCallback& on_prog
 TrainResult train_through_coordinator(const ClientOptions& cluster,
                                       const std::stop_token& stop,
                                       pipeline::TrainingInput input,
-                                      const TrainOptions& options) {
+                                      const TrainOptions& options,
+                                      const std::string& path = "") {
   pipeline::TrainingOptions parsed = pipeline::parse_training_options(options.values);
   parsed.stop = stop;
+  RunInfo run = {cluster.run_name, cluster.tags, cluster.note};
+  run.record_training(path, parsed.values);
   // Planning is slow, so connecting first also reports an unreachable cluster early.
   const pipeline::TrainingJob job =
       client::Session(cluster).run(stop, [&](client::CoordinatorClient& link) {
@@ -50,7 +53,7 @@ TrainResult train_through_coordinator(const ClientOptions& cluster,
             client::cluster_resolvers(link, {.stop = stop}, cluster.nodes));
       });
   const client::RemoteResult remote =
-      client::run_remote_job(cluster, stop, job, status_reporter(options.on_progress));
+      client::run_remote_job(cluster, stop, job, run, status_reporter(options.on_progress));
   TrainResult trained =
       pipeline::make_train_result(pipeline::ApiAccess::make_model(remote.output.bytes, "the model"),
                                   remote.schema,
@@ -75,7 +78,7 @@ TrainResult Client::train_on_files(const std::string& path,
                                    const std::string& validation,
                                    const TrainOptions& options) const {
   const pipeline::TrainingFiles files(path, validation, options, stop_);
-  return train_through_coordinator(options_, stop_, files.paths, options);
+  return train_through_coordinator(options_, stop_, files.paths, options, path);
 }
 
 TrainResult Client::train_images(std::span<const InputItem> images,

@@ -99,10 +99,11 @@ void apply_job_command(CoordinatorClient& link,
 RemoteResult run_remote_job(const ClientOptions& options,
                             const std::stop_token& stop,
                             const pipeline::TrainingJob& job,
+                            const RunInfo& run,
                             const StatusCallback& on_status) {
   const std::string id = "job-" + random_id(12);
-  const SubmitOptions scheduling = {.priority = {.level = options.priority},
-                                    .nodes = options.nodes};
+  const SubmitOptions scheduling = {
+      .priority = {.level = options.priority}, .nodes = options.nodes, .run = run};
   try {
     return Session(options).run(stop, [&](CoordinatorClient& link) {
       link.submit(wire::to_wire(id, job.specification, scheduling),

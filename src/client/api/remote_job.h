@@ -11,6 +11,7 @@
 #include "pipeline/plan/training_job.h"
 #include "pipeline/prediction_job.h"
 #include "protocol/job_specification.h"
+#include "protocol/run_info.h"
 
 namespace gradmill::client {
 
@@ -39,6 +40,7 @@ struct RemoteResult {
 [[nodiscard]] RemoteResult run_remote_job(const ClientOptions& options,
                                           const std::stop_token& stop,
                                           const pipeline::TrainingJob& job,
+                                          const RunInfo& run,
                                           const StatusCallback& on_status);
 
 /// Submits a job and collects its embeddings. Any error, such as an interruption, cancels the job.

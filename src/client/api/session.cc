@@ -8,6 +8,7 @@
 #include "client/adapter/thrift_channel.h"
 #include "protocol/job_priority.h"
 #include "protocol/model_name.h"
+#include "protocol/run_info.h"
 
 namespace gradmill::client {
 namespace {
@@ -53,6 +54,7 @@ void check_client_options(const ClientOptions& options) {
   if (options.reconnect_timeout.count() < 0 || options.reconnect_timeout > std::chrono::weeks(1)) {
     throw invalid_input("reconnect_timeout must be from 0 to one week");
   }
+  check_run_info({options.run_name, options.tags, options.note});
   if (!is_valid(JobPriority{.level = options.priority})) {
     throw invalid_input(fmt::format("priority must be from -{0} to {0}", kPriorityMax));
   }

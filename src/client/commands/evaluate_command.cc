@@ -18,6 +18,7 @@
 #include "client/request/common_options.h"
 #include "client/request/item_options.h"
 #include "client/request/table_options.h"
+#include "model/evaluation/training_summary.h"
 #include "pipeline/evaluate/report.h"
 
 namespace gradmill::client {
@@ -74,6 +75,8 @@ void add_to_comparison(const NamedModel& named,
     return read_input(arguments, served, signature, console);
   };
   builder.add(named.name, *loaded, read, options);
+  builder.describe_training(
+      evaluation::training_summary(named.file, signature.encoder.header().targets));
 }
 
 }  // namespace

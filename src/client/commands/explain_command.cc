@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <ranges>
 
 #include "base/error.h"
 #include "base/processors.h"
@@ -9,6 +10,7 @@
 #include "client/commands/model_source.h"
 #include "client/commands/prediction_input.h"
 #include "client/report/attribution_tables.h"
+#include "model/explanation/dependence.h"
 #include "model/explanation/importance.h"
 #include "model/explanation/shapley.h"
 #include "pipeline/evaluate/evaluation.h"
@@ -28,18 +30,27 @@ std::optional<std::size_t> class_to_explain(const ExplainRequest& request,
   return model::find_class_index(signature.labels, request.label, "class");
 }
 
-/// Selects the chosen or else the predicted class of a classifier, and all outputs of other models.
+/// Returns the `chosen` class, or else the positive one of two, or else all classes.
+std::vector<std::size_t> dependent_classes(const model::Signature& signature,
+                                           std::optional<std::size_t> chosen) {
+  if (chosen || signature.labels.size() == 2) {
+    return {chosen.value_or(signature.decision.positive_class)};
+  }
+  return std::views::iota(0UZ, signature.labels.size()) | std::ranges::to<std::vector>();
+}
+
+/// Selects the `classes` of a classifier, and all outputs of other models.
 std::vector<NamedOutput> outputs_to_show(const model::Signature& signature,
-                                         const std::vector<double>& prediction,
-                                         std::optional<std::size_t> chosen) {
+                                         const std::vector<std::size_t>& classes) {
+  std::vector<NamedOutput> outputs;
   if (!signature.labels.empty()) {
-    const std::size_t index = chosen.value_or(signature.decision.choose(prediction));
-    return {{index, "probability of " + signature.labels[index]}};
+    for (const std::size_t index : classes) {
+      outputs.push_back({index, "probability of " + signature.labels[index]});
+    }
+    return outputs;
   }
   const table::Header& header = signature.encoder.header();
   const std::vector<std::string> names = header.target_names("value");
-  std::vector<NamedOutput> outputs;
-  outputs.reserve(names.size());
   for (std::size_t k = 0; k < names.size(); ++k) {
     outputs.push_back({k,
                        header.target_classes.empty()
@@ -77,11 +88,23 @@ int run(const ExplainRequest& request, CoordinatorClient& link, const Console& c
       request.tables.front() == "-" ? "stdin" : request.tables.front());
   console.warn(input.all_warnings());
   const model::PredictOptions options{request.threads.value_or(usable_processors()), console.stop};
+  if (!request.column.empty()) {
+    const DependenceResult result = model::partial_dependence(
+        *loaded, input.table, input.incomplete, request.column, request.dependence, options);
+    write_dependence(console.out,
+                     result,
+                     outputs_to_show(signature, dependent_classes(signature, chosen)),
+                     request.format);
+    return program::kSucceeded;
+  }
   if (request.row) {
     const ShapleyResult result = model::shapley_values(
         *loaded, input.table, input.incomplete, *request.row, request.shapley, options);
+    const std::size_t explained =
+        signature.labels.empty() ? 0
+                                 : chosen.value_or(signature.decision.choose(result.prediction));
     write_shapley_values(
-        console.out, result, outputs_to_show(signature, result.prediction, chosen), request.format);
+        console.out, result, outputs_to_show(signature, {explained}), request.format);
     return program::kSucceeded;
   }
   console.warn(truth_for_importance(input, signature, request.model).warnings);

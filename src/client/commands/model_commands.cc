@@ -33,6 +33,7 @@
 #include "ml/hyperparameters.h"
 #include "model/evaluation/leaderboard.h"
 #include "model/evaluation/trained_model.h"
+#include "model/evaluation/training_summary.h"
 #include "model/exchange/model_format.h"
 #include "model/formats/model_file.h"
 #include "model/pretrained/runtime.h"
@@ -293,6 +294,8 @@ void show_model_file(const std::string& path, Format format, const Console& cons
   model.warnings = wire::decode_to_wire(evaluation::stored_warnings(file));
   model.split = evaluation::stored_split(file);
   model.crosses = evaluation::stored_crosses(file);
+  model.training_rows = static_cast<std::int64_t>(evaluation::stored_training_rows(file));
+  model.options = evaluation::stored_options(file);
   wire::set_quality_warning(model, evaluation::leak_warning(file));
   model.suspects_leak = model.__isset.quality_warning;
   model.metrics = evaluation::stored_metrics(file);

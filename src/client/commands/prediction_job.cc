@@ -9,6 +9,7 @@
 #include <wire/client_types.h>
 
 #include "base/error.h"
+#include "base/plain_text.h"
 #include "base/program/exit_code.h"
 #include "client/commands/job_following.h"
 #include "client/commands/job_reference.h"
@@ -58,7 +59,8 @@ Submission prediction_submission(const PredictFileRequest& request,
   SubmitOptions options = {.model = request.model,
                            .priority = request.priority,
                            .nodes = request.nodes,
-                           .output = std::move(output)};
+                           .output = std::move(output),
+                           .run = request.run};
   options.record_inputs(std::move(job.inputs), job.blobs);
   return {std::move(job.specification), std::move(job.blobs), std::move(options)};
 }
@@ -253,6 +255,7 @@ int run_embedding_job(const EmbedRequest& request,
   job.model = request.model;
   job.job = request.job;
   job.output = request.output;
+  job.run = request.run;
   job.priority = request.priority;
   job.nodes = request.nodes;
   job.items = request.items;
@@ -265,6 +268,16 @@ int run_embedding_job(const EmbedRequest& request,
 
 int run(const SetJobRequest& request, CoordinatorClient& link, const Console& console) {
   const std::string id = resolve_job_id(request.job, link);
+  if (!request.batch_rows) {
+    const wire::RunInfo changed = annotate_job(link, id, request.name, request.tags, request.note);
+    if (request.format == Format::kJson) {
+      write_json(console.out, wire::to_json(changed));
+    } else {
+      console.out << "job " << id << " (" << plain_line(changed.name) << "): updated\n"
+                  << std::flush;
+    }
+    return program::kSucceeded;
+  }
   const wire::GetJobResponse job = find_job(link, id);
   if (!job.status.__isset.prediction) {
     throw invalid_input("job " + id +
@@ -275,15 +288,15 @@ int run(const SetJobRequest& request, CoordinatorClient& link, const Console& co
   }
   link.call(&Service::setBatchRows, [&](auto& rpc_request) {
     rpc_request.job_id = id;
-    rpc_request.batch_rows = static_cast<std::int32_t>(request.batch_rows);
+    rpc_request.batch_rows = static_cast<std::int32_t>(*request.batch_rows);
   });
   if (request.format == Format::kJson) {
     wire::BatchSizeSet shown;
     shown.job_id = id;
-    shown.batch_size = request.batch_rows;
+    shown.batch_size = *request.batch_rows;
     write_json(console.out, wire::to_json(shown));
   } else {
-    console.out << "job " << id << ": batch size set to " << request.batch_rows << " rows\n"
+    console.out << "job " << id << ": batch size set to " << *request.batch_rows << " rows\n"
                 << std::flush;
   }
   return program::kSucceeded;

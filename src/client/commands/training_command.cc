@@ -278,8 +278,11 @@ class TrainCommand {
                              .blobs = job.blobs,
                              .options = {.model = model_of(request_),
                                          .priority = request_.priority,
-                                         .nodes = request_.nodes},
+                                         .nodes = request_.nodes,
+                                         .run = request_.run},
                              .deferred_blobs = job.deferred_blobs};
+    submission.options.run.record_training(console_.label_paths(request_.tables.front()),
+                                           request_.values);
     std::vector<FileRef> inputs = job.inputs;
     std::ranges::copy(request_.stored_inputs, std::back_inserter(inputs));
     submission.options.record_inputs(std::move(inputs), submission.blobs);

@@ -92,4 +92,23 @@ Address find_node_address(CoordinatorClient& link, const std::string& node, Erro
       if_unknown);
 }
 
+wire::RunInfo annotate_job(CoordinatorClient& link,
+                           const std::string& job,
+                           const std::optional<std::string>& name,
+                           const std::optional<std::vector<std::string>>& tags,
+                           const std::optional<std::string>& note) {
+  return link.call(&Service::annotateJob, [&](wire::AnnotateJobRequest& request) {
+    request.job_id = job;
+    if (name) {
+      request.__set_name(*name);
+    }
+    if (tags) {
+      request.__set_tags(*tags);
+    }
+    if (note) {
+      request.__set_note(*note);
+    }
+  });
+}
+
 }  // namespace gradmill::client

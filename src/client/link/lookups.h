@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -36,5 +37,12 @@ void acknowledge_predictions(CoordinatorClient& link, const std::string& job, st
 [[nodiscard]] Address find_node_address(CoordinatorClient& link,
                                         const std::string& node,
                                         ErrorCode if_unknown = ErrorCode::kNotFound);
+
+/// Changes those of a job's name, tags and note that are set, and returns the result.
+wire::RunInfo annotate_job(CoordinatorClient& link,
+                           const std::string& job,
+                           const std::optional<std::string>& name,
+                           const std::optional<std::vector<std::string>>& tags,
+                           const std::optional<std::string>& note);
 
 }  // namespace gradmill::client

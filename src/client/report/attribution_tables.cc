@@ -9,6 +9,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/formats/text.h"
+#include "base/plain_text.h"
 #include "client/report/json_output.h"
 #include "client/report/table.h"
 
@@ -123,6 +124,48 @@ void write_shapley_values(std::ostream& to,
   for (const NamedOutput& output : outputs) {
     write_contributions(to << (&output == &outputs.front() ? "" : "\n"), result, output);
   }
+}
+
+void write_dependence(std::ostream& to,
+                      const DependenceResult& result,
+                      const std::vector<NamedOutput>& outputs,
+                      Format format) {
+  if (format == Format::kJson) {
+    nlohmann::ordered_json json = {{"column", result.column},
+                                   {"type", result.type},
+                                   {"rows", result.rows},
+                                   {"values", result.values},
+                                   {"numbers", result.numbers}};
+    for (const NamedOutput& output : outputs) {
+      json["outputs"].push_back(output.name);
+      for (std::size_t point = 0; point < result.means.size(); ++point) {
+        json["means"][point].push_back(result.means[point][output.index]);
+      }
+    }
+    write_json(to, json);
+    return;
+  }
+  std::vector<Table::Column> columns = {
+      {plain_line(result.column),
+       result.type == "number" ? Table::Align::kRight : Table::Align::kLeft}};
+  double largest = 0;
+  for (const NamedOutput& output : outputs) {
+    columns.push_back({plain_line(output.name), Table::Align::kRight});
+    for (const std::vector<double>& means : result.means) {
+      largest = std::max(largest, std::abs(means[output.index]));
+    }
+  }
+  Table table(std::move(columns));
+  for (std::size_t point = 0; point < result.means.size(); ++point) {
+    std::vector<std::string> cells = {result.values[point]};
+    for (const NamedOutput& output : outputs) {
+      cells.push_back(
+          fmt::format("{:.{}f}", result.means[point][output.index], attribution_decimals(largest)));
+    }
+    table.add(std::move(cells));
+  }
+  table.write(to);
+  to << "each line is the mean over " << result.rows << " rows\n" << std::flush;
 }
 
 }  // namespace gradmill::client

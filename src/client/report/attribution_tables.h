@@ -29,4 +29,10 @@ void write_shapley_values(std::ostream& to,
                           const std::vector<NamedOutput>& outputs,
                           Format format);
 
+/// Prints the mean of each of `outputs` for each value of the column.
+void write_dependence(std::ostream& to,
+                      const DependenceResult& result,
+                      const std::vector<NamedOutput>& outputs,
+                      Format format);
+
 }  // namespace gradmill::client

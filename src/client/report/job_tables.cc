@@ -131,6 +131,10 @@ Properties properties_of(const wire::JobStatus& job) {
       all.emplace_back(name, value);
     }
   };
+  add("name", job.run.name == job.job_id ? "" : job.run.name);
+  add("tags", fmt::to_string(fmt::join(job.run.tags, ", ")));
+  add("note", job.run.note);
+  add("data", job.run.data);
   if (job.state == wire::JobState::PENDING) {
     add("jobs ahead", std::to_string(job.ahead));
   }
@@ -257,7 +261,9 @@ Table table_of_jobs(const std::vector<wire::JobSummary>& jobs) {
                  {"TIME", Table::Align::kRight},
                  {"ROWS/S", Table::Align::kRight},
                  {"LEFT", Table::Align::kRight},
-                 {"REASON"}};
+                 {"REASON"},
+                 {"NAME"},
+                 {"TAGS"}};
   table.omit_if_too_wide({"ENDED",
                           "SHARDS",
                           "TASKS",
@@ -268,7 +274,9 @@ Table table_of_jobs(const std::vector<wire::JobSummary>& jobs) {
                           "KIND",
                           "TIME",
                           "USER",
-                          "MODEL"});
+                          "TAGS",
+                          "MODEL",
+                          "NAME"});
   for (const wire::JobSummary& job : jobs) {
     const bool predicts = job.__isset.prediction;
     const bool has_rate = job.rows_per_second > 0;  // A long task would look like a stall.
@@ -288,7 +296,9 @@ Table table_of_jobs(const std::vector<wire::JobSummary>& jobs) {
                job.__isset.seconds ? elapsed_text(job.seconds) : "",
                has_rate ? fmt::format("{:.1f}", job.rows_per_second) : "",
                job.__isset.seconds_left ? time_text(std::max(1.0, job.seconds_left)) : "",
-               job.reason});
+               job.reason,
+               job.run.name == job.job_id ? "" : job.run.name,
+               fmt::to_string(fmt::join(job.run.tags, ","))});
   }
   return table;
 }
@@ -353,6 +363,8 @@ void write_details(std::ostream& to,
   write_properties(to, all);
   if (job.status.__isset.leaderboard) {
     write_leaderboard(to << '\n', job.status.leaderboard);
+  } else if (job.status.__isset.provisional_leaderboard) {
+    write_leaderboard(to << "\ncandidates so far:\n", job.status.provisional_leaderboard);
   }
 }
 

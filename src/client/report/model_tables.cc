@@ -177,6 +177,19 @@ Properties properties_of(const wire::ModelDetails& model) {
   if (!model.created_by.empty()) {
     all.emplace_back("created by", model.created_by);
   }
+  if (!model.data.empty()) {
+    all.emplace_back("trained on", model.data);
+  }
+  if (model.training_rows > 0) {
+    all.emplace_back("training rows", std::to_string(model.training_rows));
+  }
+  std::vector<std::string> options;
+  for (const auto& [name, value] : model.options) {
+    options.push_back(name + ' ' + value);
+  }
+  if (!options.empty()) {
+    all.emplace_back("options", joined(options));
+  }
   if (model.__isset.backbone) {
     std::ranges::move(backbone_properties(model), std::back_inserter(all));
   }

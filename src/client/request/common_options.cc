@@ -187,7 +187,23 @@ NodeFilter read_node_filter(const program::Arguments& arguments) {
   return arguments.given("--node") ? arguments.names("--node") : NodeFilter();
 }
 
+void add_run_options(program::CommandLine& line) {
+  line.option("--name", "TEXT", "", "readable name of the run, for lists and the web UI")
+      .option("--tags", "LIST", "", "comma-separated tags of the run")
+      .option("--note", "TEXT", "", "free-text note about the run");
+}
+
+RunInfo read_run_options(const program::Arguments& arguments) {
+  RunInfo run = {.name = arguments.text("--name"), .note = arguments.text("--note")};
+  if (!arguments.text("--tags").empty()) {
+    run.tags = arguments.names("--tags");
+  }
+  check_run_info(run);
+  return run;
+}
+
 void add_job_options(program::CommandLine& line) {
+  add_run_options(line);
   line.option("--id", "ID", std::nullopt, "job ID (default: random)")
       .option("--priority", "N", "0", "job priority, -100 to 100; higher is scheduled first")
       .option("--share", "N", "1", "fair-share weight of the job, 1 to 1000");

@@ -8,6 +8,7 @@
 
 #include "base/program/arguments.h"
 #include "client/request/request.h"
+#include "protocol/run_info.h"
 
 namespace gradmill::client {
 
@@ -72,7 +73,12 @@ void add_node_option(program::CommandLine& line);
 /// Returns the entries of --node, or an empty filter if the option is absent.
 [[nodiscard]] NodeFilter read_node_filter(const program::Arguments& arguments);
 
-/// Adds --id, --priority, --share and --node, which apply to both training and prediction jobs.
+/// Adds --name, --tags and --note.
+void add_run_options(program::CommandLine& line);
+/// Throws like check_run_info().
+[[nodiscard]] RunInfo read_run_options(const program::Arguments& arguments);
+
+/// Adds those, and --id, --priority, --share and --node. They apply to all kinds of job.
 void add_job_options(program::CommandLine& line);
 /// Returns the value of --id, or a new random job ID if the option is absent.
 [[nodiscard]] std::string read_job_id(const program::Arguments& arguments);

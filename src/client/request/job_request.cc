@@ -138,20 +138,31 @@ std::optional<Request> parse_output(const Words& words) {
 std::optional<Request> parse_job_set(const Words& words) {
   SetJobRequest request;
   const auto arguments = parse_job(
-      {program_name() + " job set", "Change the batch size of a running prediction job."},
+      {program_name() + " job set",
+       "Change the name, tags or note of a job, or the batch size of a running prediction job."},
       words,
       request,
       [](CommandLine& line) {
+        add_run_options(line);
         line.option("--batch-size", "N", std::nullopt, "rows per task for the remaining rows");
       });
   if (!arguments) {
     return std::nullopt;
   }
-  if (!arguments->given("--batch-size")) {
-    throw invalid_input("--batch-size is required; see " + program_name() + " job set --help");
+  const RunInfo run = read_run_options(*arguments);
+  const auto if_given = [&](const char* option, const auto& value) {
+    return arguments->given(option) ? std::optional(value) : std::nullopt;
+  };
+  request.name = if_given("--name", run.name);
+  request.tags = if_given("--tags", run.tags);
+  request.note = if_given("--note", run.note);
+  if (arguments->given("--batch-size")) {
+    request.batch_rows =
+        static_cast<std::uint32_t>(arguments->integer("--batch-size", 1, kBatchRowsMax));
   }
-  request.batch_rows =
-      static_cast<std::uint32_t>(arguments->integer("--batch-size", 1, kBatchRowsMax));
+  require_input(request.batch_rows.has_value() != (request.name || request.tags || request.note),
+                "give either --batch-size, or any of --name, --tags and --note; see " +
+                    program_name() + " job set --help");
   return request;
 }
 
@@ -225,7 +236,11 @@ std::span<const Command> job_subcommands() {
        "resume ID",
        "Resume a paused or failed job",
        parse_control<JobCommand::kResume>},
-      {"set", "", "set ID --batch-size N", "Change a prediction job's batch size", parse_job_set},
+      {"set",
+       "",
+       "set ID OPTION...",
+       "Change a job's name, tags, note or batch size",
+       parse_job_set},
       {"scheduling", "", "scheduling [MODE]", "Show or set the scheduling mode", parse_scheduling},
       {"output",
        "",

@@ -120,6 +120,7 @@ std::optional<Request> parse_embed(const std::vector<std::string>& words) {
   request.output = arguments->text("--output");
   request.items = read_item_options(*arguments);
   request.job = read_job_id(*arguments);
+  request.run = read_run_options(*arguments);
   request.priority = {read_priority(*arguments), 1};
   request.nodes = read_node_filter(*arguments);
   return request;

@@ -22,6 +22,7 @@
 #include "protocol/job_status.h"
 #include "protocol/node_filter.h"
 #include "protocol/retention.h"
+#include "protocol/run_info.h"
 #include "table/profile/schema.h"
 #include "table/read/read_options.h"
 
@@ -70,7 +71,8 @@ struct TrainRequest : CommonRequest, pipeline::TrainingOptions {
   bool output_is_guarded = false;
   /// True if the model's output path was chosen automatically rather than with --output.
   bool output_is_default = false;
-  std::string model;     ///< The name in the model registry; empty uses the table's name.
+  std::string model;  ///< The name in the model registry; empty uses the table's name.
+  RunInfo run;
   JobPriority priority;  ///< The scheduling priority and fair-share weight.
   NodeFilter nodes;      ///< The nodes that may run the job.
   bool wait = true;      ///< Whether to wait until the job finishes.
@@ -107,9 +109,10 @@ struct PredictFileRequest : CommonRequest {
   std::optional<std::uint32_t> batch_rows;  ///< Rows per task; chosen automatically if unset.
   std::string job;                          ///< The job ID, which is random by default.
   std::string output;                       ///< The predictions file; empty writes no file.
-  JobPriority priority;                     ///< The scheduling priority and fair-share weight.
-  NodeFilter nodes;                         ///< The nodes that may run the job.
-  bool wait = true;                         ///< Whether to wait until the job finishes.
+  RunInfo run;
+  JobPriority priority;  ///< The scheduling priority and fair-share weight.
+  NodeFilter nodes;      ///< The nodes that may run the job.
+  bool wait = true;      ///< Whether to wait until the job finishes.
   ItemOptions items;
   RowOptions rows;
 };
@@ -150,7 +153,10 @@ struct JobOutputRequest : CommonRequest {
 /// The arguments of `gradmill job set`, which changes the batch size of a running prediction job.
 struct SetJobRequest : CommonRequest {
   std::string job;
-  std::uint32_t batch_rows = 0;
+  std::optional<std::uint32_t> batch_rows;
+  std::optional<std::string> name;
+  std::optional<std::vector<std::string>> tags;
+  std::optional<std::string> note;
 };
 
 struct DeleteJobRequest : CommonRequest {
@@ -235,6 +241,7 @@ struct EmbedRequest : CommonRequest {
   std::string output;              ///< An .npy file.
   ItemOptions items;
   std::string job;  ///< The ID of the job that runs a registered model.
+  RunInfo run;
   JobPriority priority;
   NodeFilter nodes;
   std::vector<FileRef> stored_inputs;  ///< The versions that the `store:` inputs resolved to.
@@ -258,9 +265,11 @@ struct ExplainRequest : CommonRequest {
   std::vector<std::string> tables;  ///< One or more files or directories; "-" is stdin.
   table::ReadOptions reading;
   std::optional<std::size_t> row;  ///< Zero-based. If set, selects Shapley values.
-  std::string label;               ///< The class to explain; empty selects the predicted class.
+  std::string column;              ///< If not empty, selects the partial dependence on it.
+  std::string label;               ///< The class to explain; empty selects the default.
   ImportanceOptions importance;
   ShapleyOptions shapley;
+  DependenceOptions dependence;
   std::optional<int> threads;
 };
 

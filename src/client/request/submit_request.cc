@@ -113,6 +113,7 @@ std::optional<Request> parse_predict_file(const Words& words) {
     }
   }
   request.job = read_job_id(*arguments);
+  request.run = read_run_options(*arguments);
   request.priority = {read_priority(*arguments), read_job_weight(*arguments)};
   request.nodes = read_node_filter(*arguments);
   return request;

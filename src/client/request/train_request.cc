@@ -59,7 +59,8 @@ std::optional<Request> parse_train(const std::vector<std::string>& words) {
   read_cluster(*arguments, request);
   // Starting a cluster must not turn a valid local command into an error.
   request.is_local |= request.choice == ClusterChoice::kUp && arguments->given("--threads");
-  for (const char* const option : {"--timing", "--id", "--priority", "--share", "--node"}) {
+  for (const char* const option :
+       {"--timing", "--id", "--name", "--tags", "--note", "--priority", "--share", "--node"}) {
     if (request.is_local && arguments->given(option)) {
       throw invalid_input(std::string(option) + " requires --coordinator");
     }

@@ -125,6 +125,7 @@ TrainRequest read_training_options(const program::Arguments& arguments) {
   }
   request.nodes = read_node_filter(arguments);
   request.job = read_job_id(arguments);
+  request.run = read_run_options(arguments);
   return request;
 }
 

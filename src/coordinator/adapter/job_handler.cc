@@ -122,6 +122,12 @@ void JobHandler::jobPredictions(wire::JobPredictionsResponse& response,
   });
 }
 
+void JobHandler::annotateJob(wire::RunInfo& response, const wire::AnnotateJobRequest& request) {
+  response = wire::translate(
+      [&] { return coordinator_.jobs().annotate(request, wire::call_from(request.call_id)); });
+  session_.audit("annotateJob", request);
+}
+
 void JobHandler::setBatchRows(wire::SetBatchRowsResponse& response,
                               const wire::SetBatchRowsRequest& request) {
   wire::translate([&] {

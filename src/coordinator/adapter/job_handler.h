@@ -23,6 +23,7 @@ class JobHandler : public virtual wire::CoordinatorServiceIf {
   void jobLogs(wire::JobLogsResponse& response, const wire::JobLogsRequest& request) final;
   void jobPredictions(wire::JobPredictionsResponse& response,
                       const wire::JobPredictionsRequest& request) final;
+  void annotateJob(wire::RunInfo& response, const wire::AnnotateJobRequest& request) override;
   void setBatchRows(wire::SetBatchRowsResponse& response,
                     const wire::SetBatchRowsRequest& request) final;
   void jobStatistics(wire::JobStatisticsResponse& response,

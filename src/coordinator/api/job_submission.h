@@ -49,6 +49,8 @@ template <class Request>
                                  wire::unsigned_from<std::uint32_t>(request.weight, "'weight'")};
   submission.options.nodes = request.nodes;
   submission.options.created_by = user;
+  submission.options.run = {request.name, request.tags, request.note};
+  check_run_info(submission.options.run);
   return submission;
 }
 

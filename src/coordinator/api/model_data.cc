@@ -17,29 +17,10 @@ bool has_text_columns(const model::Signature& signature) {
          });
 }
 
-ModelRows rows_of_stored_table(const Call& call,
-                               const ModelVersion& version,
-                               const model::Signature& signature) {
-  if (version.lineage.inputs.empty()) {
-    throw Error(ErrorCode::kNotFound,
-                "the model has text columns, and was not trained on a table in the file store");
-  }
-  Uploads& uploads = call.backend.uploads;
-  const FileManifest file = uploads.open(version.lineage.inputs.front().text());
-  ModelRows rows;
-  rows.reservation = std::make_unique<Uploads::Reservation>(
-      uploads, call.caller(), uploads.bytes_to_reserve(file));
-  rows.table = uploads.read(
-      file, signature.encoder.header().read_options({.on_bad_rows = table::OnBadRows::kSkip}));
-  signature.prepare_table(rows.table, file.info.name, &rows.incomplete);
-  model::require_usable_row(rows.table, file.info.name);
-  return rows;
-}
-
 ModelRows rows_of_shards(const Call& call,
                          const JobSpecification& job,
                          const model::Signature& signature) {
-  constexpr std::uint32_t kSampledRowsMax = 100;
+  constexpr std::uint32_t kSampledRowsMax = 500;
   const BlobRef ref =
       (job.training().validation.empty() ? job.shards : job.training().validation).front();
   ModelRows rows;
@@ -50,7 +31,8 @@ ModelRows rows_of_shards(const Call& call,
     throw Error(ErrorCode::kNotFound, "the model's training data is no longer stored");
   }
   const formats::ShardView shard = formats::view_shard(*blob->bytes);
-  const ml::Shard sample = formats::decode_rows(shard, 0, std::min(shard.rows, kSampledRowsMax), 1);
+  const std::uint32_t stride = 1 + shard.rows / (kSampledRowsMax + 1);
+  const ml::Shard sample = formats::decode_rows(shard, 0, shard.rows / stride, stride);
   rows.table = signature.decode_shards({&sample, 1});
   return rows;
 }
@@ -136,11 +118,30 @@ std::shared_ptr<const model::Model> model_to_evaluate(
                            model::Probabilities::kAll);
 }
 
+ModelRows rows_of_stored_table(const Call& call,
+                               const std::string& data_id,
+                               const model::Signature& signature) {
+  Uploads& uploads = call.backend.uploads;
+  const FileManifest file = uploads.open(data_id);
+  ModelRows rows;
+  rows.reservation = std::make_unique<Uploads::Reservation>(
+      uploads, call.caller(), uploads.bytes_to_reserve(file));
+  rows.table = uploads.read(
+      file, signature.encoder.header().read_options({.on_bad_rows = table::OnBadRows::kSkip}));
+  signature.prepare_table(rows.table, file.info.name, &rows.incomplete);
+  model::require_usable_row(rows.table, file.info.name);
+  return rows;
+}
+
 ModelRows rows_of_model(const Call& call,
                         const ModelVersion& version,
                         const model::Signature& signature) {
   if (has_text_columns(signature)) {
-    return rows_of_stored_table(call, version, signature);
+    if (version.lineage.inputs.empty()) {
+      throw Error(ErrorCode::kNotFound,
+                  "the model has text columns, and was not trained on a table in the file store");
+    }
+    return rows_of_stored_table(call, version.lineage.inputs.front().text(), signature);
   }
   if (signature.backbone) {
     throw invalid_input("the model does not take table rows");

@@ -16,6 +16,12 @@ struct ModelRows {
   model::Rows incomplete;  ///< See Signature::prepare_table().
 };
 
+/// Reads a stored table, without its malformed rows. Throws Error(kNotFound) if it does not exist,
+/// and Error(kInvalidInput) if it does not suit the model.
+[[nodiscard]] ModelRows rows_of_stored_table(const Call& call,
+                                             const std::string& data_id,
+                                             const model::Signature& signature);
+
 /// Decodes a sample of the training job's validation rows, or else of its training rows. A job does
 /// not keep texts, so a model with text columns gets its stored table instead. Throws
 /// Error(kNotFound) if the data is gone, and Error(kInvalidInput) for a model of images.

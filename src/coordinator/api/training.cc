@@ -95,6 +95,7 @@ wire::JobAccepted submit_training(Call& call, const wire::TrainDataRequest& requ
   submission.options.model =
       request.model.empty() ? pipeline::default_model_name(paths.training.front()) : request.model;
   check_model_name(submission.options.model);
+  submission.options.run.record_training(paths.training.front(), options.values);
   options.precedent.positive_class =
       registered_positive_class(call.backend, submission.options.model);
   pipeline::TrainingJob job = pipeline::create_training_job(

@@ -16,6 +16,7 @@
 #include "ml/metrics/metric.h"
 #include "protocol/file_name.h"
 #include "protocol/prediction.h"
+#include "protocol/run_info.h"
 
 namespace gradmill::coordinator {
 
@@ -68,6 +69,9 @@ struct ModelLineage {
   std::string split{};
   std::vector<std::string> crosses{};
   std::string leaderboard{};  ///< See encode_leaderboard(). An import has no times.
+  std::string data{};         ///< See RunInfo.
+  std::uint64_t rows = 0;     ///< The training rows; 0 if unknown.
+  RunOptionValues options{};  ///< See RunInfo. An import has those of its recipe.
 
   friend bool operator==(const ModelLineage&, const ModelLineage&) = default;
 };

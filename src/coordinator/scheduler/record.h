@@ -110,6 +110,12 @@ struct ResultTaken {
   std::string job;
 };
 
+/// A user has changed a job's name, tags or note.
+struct JobAnnotated {
+  std::string job;
+  RunInfo run;
+};
+
 /// A failed job is no longer resumable, and keeps only what any other ended job keeps.
 struct JobReleased {
   std::string job;
@@ -157,6 +163,7 @@ using Record = std::variant<JobAdded,
                             JobCommitted,
                             StateChanged,
                             ResultTaken,
+                            JobAnnotated,
                             JobReleased,
                             JobRemoved,
                             JobLogged,

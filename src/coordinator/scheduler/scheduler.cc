@@ -147,6 +147,13 @@ Actions Scheduler::resume_failed(const std::string& id, SavedWork work, TimePoin
       id, now, [&](JobEntry& job) { resume_failed_job(*state_, job, std::move(work)); });
 }
 
+void Scheduler::annotate(const JobAnnotated& record) {
+  if (JobEntry* const job = state_->jobs.find(record.job)) {
+    job->options.run = record.run;
+    ++job->revision;
+  }
+}
+
 bool Scheduler::release(const std::string& id) {
   JobEntry* const job = state_->jobs.find(id);
   if (job == nullptr || !job->stays_ended() || !job->end.resumable) {

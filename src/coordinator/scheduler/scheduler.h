@@ -47,6 +47,8 @@ class Scheduler {
   /// Queues a failed job again if it is resumable. `work` was read from the store after the
   /// failure.
   [[nodiscard]] Actions resume_failed(const std::string& id, SavedWork work, TimePoint now);
+  /// Applies a JobAnnotated that is durable. Ignores an unknown job.
+  void annotate(const JobAnnotated& record);
   /// Makes a failure final, before the caller commits JobReleased or JobRemoved. Returns false if
   /// the job is not resumable, or is being resumed.
   bool release(const std::string& id);

@@ -165,6 +165,30 @@ wire::ControlJobResponse JobService::control(const std::string& id,
   return response;
 }
 
+wire::RunInfo JobService::annotate(const wire::AnnotateJobRequest& request,
+                                   const std::string& call) {
+  const std::string& id = request.job_id;
+  require_input(!request.__isset.name || !request.name.empty(), "the run's name is empty");
+  {
+    std::unique_lock lock = scheduler_.lock_running();
+    calls_.await_durable(lock, id);  // The transaction below may overtake the job's submission.
+  }
+  calls_.transact({call, wall_now_ms()}, Journal::IfBlocked::kRefuse, [&] {
+    const std::unique_lock lock = scheduler_.lock();
+    JobAnnotated record = {id, scheduler_.job_at(id).options.run};
+    RunInfo& run = record.run;
+    run.name = request.__isset.name ? request.name : run.name;
+    run.tags = request.__isset.tags ? request.tags : run.tags;
+    run.note = request.__isset.note ? request.note : run.note;
+    check_run_info(run);
+    return Journal::Transaction{{record}, [this, record] {
+                                  const std::unique_lock committed = scheduler_.lock();
+                                  scheduler_->annotate(record);
+                                }};
+  });
+  return summary(id).run;
+}
+
 void JobService::resume_failed(SharedScheduler::Lock& lock,
                                const std::string& id,
                                const std::string& call) {

@@ -69,6 +69,9 @@ class JobService {
                                    JobCommand command,
                                    std::chrono::milliseconds wait,
                                    const std::string& call = {});
+  /// Changes a job's name, tags or note durably, and returns the result. Throws
+  /// Error(kInvalidInput) like check_run_info(), or for an empty name.
+  wire::RunInfo annotate(const wire::AnnotateJobRequest& request, const std::string& call = {});
   /// Returns up to `limit` jobs (0 for all), newest first, starting behind `after`.
   [[nodiscard]] std::vector<wire::JobSummary> list(std::uint32_t limit,
                                                    const std::optional<JobCursor>& after = {});

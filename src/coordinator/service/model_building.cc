@@ -14,6 +14,7 @@
 #include "model/evaluation/leaderboard.h"
 #include "model/evaluation/plots.h"
 #include "model/evaluation/trained_model.h"
+#include "model/evaluation/training_summary.h"
 #include "model/formats/model_file.h"
 #include "protocol/model_metadata.h"
 #include "protocol/model_name.h"
@@ -65,6 +66,8 @@ ModelLineage lineage_of(const formats::ModelFile& file, ml::Objective objective)
   lineage.metrics = evaluation::stored_metrics(file);
   lineage.metric = evaluation::stored_selection_metric(file, objective);
   lineage.warning = evaluation::leak_warning(file);
+  lineage.rows = evaluation::stored_training_rows(file);
+  lineage.options = evaluation::stored_options(file);
   copy_data_warnings(file, lineage);
   return lineage;
 }
@@ -134,6 +137,8 @@ ModelAdded trained_version(const job::TrainingOutputs& outputs,
   lineage.job = outputs.job;
   lineage.job_digest = job_digest;
   lineage.inputs = options.inputs;
+  lineage.data = options.run.data;
+  lineage.options.insert(options.run.options.begin(), options.run.options.end());
   lineage.errors = thinned(outputs.errors);
   lineage.validation_error = outputs.validation_error();
   lineage.confusion = confusion_matrix(model.confusions, model.file.problem.outputs);

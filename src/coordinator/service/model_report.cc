@@ -75,6 +75,9 @@ wire::Confusion report_confusion(const Confusion& confusion) {
 
 void fill(wire::ModelDetails& report, const ModelLineage& lineage) {
   report.job_id = lineage.job;
+  report.data = lineage.data;
+  report.training_rows = static_cast<std::int64_t>(lineage.rows);
+  report.options = lineage.options;
   if (lineage.job_digest != Digest{}) {
     report.__set_job_digest(wire::to_wire(lineage.job_digest));
   }

@@ -10,6 +10,7 @@
 #include "base/diagnostic.h"
 #include "ml/metrics/metric.h"
 #include "wire/diagnostic_convert.h"
+#include "wire/job_convert.h"
 #include "wire/leaderboard_convert.h"
 #include "wire/scheduling_convert.h"
 #include "wire/status_convert.h"
@@ -48,6 +49,13 @@ Report report_job(const Job& job) {
   const job::Summary& summary = job.durable.summary;
   Report report;
   report.job_id = job.id;
+  report.run = wire::to_wire(job.options.run);
+  if (report.run.name.empty()) {  // Release 0.3 had no names.
+    report.run.name = job.id;
+  }
+  if (job.definition.specification->is_training()) {
+    report.training_rows = static_cast<std::int64_t>(job.definition.rows());
+  }
   report.kind = summary.kind;
   wire::set_progress(report, job.progress());
   report.items = static_cast<std::int64_t>(summary.items);
@@ -193,7 +201,11 @@ wire::JobStatus report_status(const Job& job,
   }
   report.metric_name = metric_name(*job.definition.specification);
   report.metrics = summary.metrics;
-  wire::set_leaderboard(report, decode_leaderboard(summary.leaderboard));
+  if (const Leaderboard board = decode_leaderboard(summary.leaderboard); summary.parameters) {
+    wire::set_leaderboard(report, board);
+  } else if (!board.candidates.empty()) {
+    report.__set_provisional_leaderboard(wire::to_wire(board));
+  }
   wire::set_quality_warning(report, summary.quality_warning);
   report.warnings = wire::decode_to_wire(summary.warnings);
   if (job.state == JobState::kFailed) {

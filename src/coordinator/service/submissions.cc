@@ -7,6 +7,7 @@
 #include <fmt/core.h>
 
 #include "base/error.h"
+#include "base/number_text.h"
 #include "base/plain_text.h"
 #include "coordinator/service/job_intake.h"
 #include "model/evaluation/trained_model.h"
@@ -34,6 +35,7 @@ void check_submit_options(const SubmitOptions& options, const JobSpecification& 
                   "only a prediction job writes a stored file");
     pipeline::check_stored_output(options.output, specification.prediction()->model);
   }
+  check_run_info(options.run);
   if (!is_valid(options.priority)) {
     throw invalid_input(
         fmt::format("the priority must be from -{0} to {0} and the weight from 1 to {1}",
@@ -152,6 +154,28 @@ void choose_runtime(JobSpecification& job, const NodeFilter& filter, const Sched
   }
 }
 
+/// Returns the ID if a user has chosen it. Otherwise the name is that of the model, with a number
+/// above those of the other jobs, as in churn-3.
+std::string default_run_name(const JobAdded& added, const Scheduler& scheduler) {
+  if (!added.job.starts_with("job-")) {
+    return added.job;
+  }
+  constexpr std::size_t kModelBytesMax = 64;
+  const PredictionPlan* const plan = added.definition.specification->prediction();
+  const std::string& model = plan != nullptr ? plan->model.model : added.options.model;
+  const std::string prefix = fmt::format("{}{}-",
+                                         plan != nullptr ? "predict-" : "",
+                                         model.empty() ? "fit" : model.substr(0, kModelBytesMax));
+  std::uint64_t last = 0;
+  for (const Job* const job : scheduler.jobs()) {
+    if (const std::string_view name = job->options.run.name; name.starts_with(prefix)) {
+      last = std::max<std::uint64_t>(
+          last, parse_integer<std::uint32_t>(name.substr(prefix.size())).value_or(0));
+    }
+  }
+  return prefix + std::to_string(last + 1);
+}
+
 bool has_options(const Job& job, const SubmitOptions& options) {
   // A prediction job's digest covers the model version, whichever alias selected it.
   const bool has_model =
@@ -218,6 +242,9 @@ std::vector<Digest> Submissions::submit(const std::string& id,
     if (!submitted()) {
       check_job_limit();
       check_no_other_writer(options.output.name, *scheduler_);
+      if (options.run.name.empty()) {
+        submission.options.run.name = default_run_name(submission, *scheduler_);
+      }
       calls_.apply(call,
                    [&](TimePoint now) { return scheduler_->submit(std::move(submission), now); });
     }

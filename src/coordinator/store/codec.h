@@ -23,6 +23,7 @@ struct JobProgress {
   std::optional<QueryStatistics> statistics;
   bool result_taken = false;
   FileRef saved_as{};  ///< The version of StateChanged::file; its number is 0 if there is none.
+  std::optional<RunInfo> run{};  ///< If it has changed since the submission.
 };
 
 /// The JSON format of T, which must be one of the types that sql/schema.h lists.

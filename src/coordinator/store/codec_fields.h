@@ -163,6 +163,7 @@ void visit_fields(MaybeConst<JobAdded> auto& job, const auto& field) {
   field("nodes", job.options.nodes);
   field("created_by", job.options.created_by);
   field("output", job.options.output);
+  field("run", job.options.run);
 }
 
 void visit_fields(MaybeConst<StoredNode> auto& node, const auto& field) {
@@ -198,6 +199,9 @@ void visit_fields(MaybeConst<ModelLineage> auto& lineage, const auto& field) {
   field("split", lineage.split);
   field("crosses", lineage.crosses);
   field("leaderboard", lineage.leaderboard);
+  field("data", lineage.data);
+  field("rows", lineage.rows);
+  field("options", lineage.options);
 }
 
 void visit_fields(MaybeConst<ModelVersion> auto& version, const auto& field) {
@@ -240,6 +244,7 @@ void visit_fields(MaybeConst<JobProgress> auto& progress, const auto& field) {
   field("statistics", progress.statistics);
   field("result_taken", progress.result_taken);
   field("saved_as", progress.saved_as);
+  field("run", progress.run);
 }
 
 }  // namespace storage

@@ -148,6 +148,8 @@ class RecordWriter {
     job.progress.result_taken = true;
   }
 
+  static void update(JobUpdate& job, const JobAnnotated& record) { job.progress.run = record.run; }
+
   static void update(JobUpdate& job, const JobLogged& record) {
     job.events[static_cast<std::int64_t>(record.event.sequence)] = serialize(record.event);
   }

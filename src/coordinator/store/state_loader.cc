@@ -142,6 +142,9 @@ class StateLoader {
         .statistics = progress.statistics,
         .result_taken = progress.result_taken,
         .digest = added.digest};
+    if (progress.run) {
+      job.options.run = *progress.run;
+    }
     if (has_ended(job.state)) {
       return job;
     }

@@ -278,7 +278,8 @@ class EnsembleKind final : public Kind, private FitObserver {
                       spec = specs_[summary_.round],
                       unchanged = ValidationResult{.error = summary_.validation_error,
                                                    .rows_left_out = summary_.rows_left_out,
-                                                   .score = summary_.score},
+                                                   .score = summary_.score,
+                                                   .leaderboard = summary_.leaderboard},
                       is_last = summary_.round + 1 == summary_.rounds,
                       on_nodes = validates_on_nodes_](const BlobLoader& load,
                                                       const std::stop_token& stop) -> Continuation {
@@ -318,6 +319,7 @@ class EnsembleKind final : public Kind, private FitObserver {
     const SavedFit result = std::move(finished_.extract(fit).mapped());
     summary_.validation_error = validation.error;
     summary_.score = validation.score;
+    summary_.leaderboard = validation.leaderboard;
     summary_.rows_left_out = validation.rows_left_out;
     add_to_totals(summary_.candidates, specs_[fit].candidate, result.report.value_or(TaskReport()));
     if (result.report) {

@@ -170,8 +170,11 @@ std::string encode_selection(const ml::Stage& stage) { return encode_binary(stag
 
 ValidationResult validation_of(const TaskResult& result, const JobSpecification& specification) {
   const ModelEvaluation evaluated = decode_evaluation(*result.output.bytes);
-  return evaluation::validation_result(
-      specification, evaluated.metrics, result.compute_seconds, evaluated.rows_left_out);
+  return evaluation::validation_result(specification,
+                                       evaluated.metrics,
+                                       result.compute_seconds,
+                                       evaluated.rows_left_out,
+                                       evaluated.candidates);
 }
 
 ml::Stage selection_of(const TaskResult& result) {

@@ -142,6 +142,27 @@ Leaderboard make_leaderboard(const JobSpecification& specification,
   return board;
 }
 
+Leaderboard provisional_leaderboard(const EnsemblePlan& plan,
+                                    std::span<const ml::CandidateResult> candidates) {
+  const ml::Objective objective = plan.portfolio.problem().objective;
+  const std::string& goal = plan.portfolio.goal.metric;
+  const Metric& metric = metric_by_name(ml::has_classes(objective)     ? "log_loss"
+                                        : goal.empty() || goal == "r2" ? "rmse"
+                                                                       : goal,
+                                        objective);
+  Leaderboard board = {std::string(metric.name)};
+  for (const ml::CandidateResult& result : candidates) {
+    const ml::LearnerPtr learner = plan.portfolio.candidate(result.candidate);
+    require_input(learner != nullptr, "an evaluation names an unknown candidate");
+    LeaderboardEntry& entry = board.candidates.emplace_back(leaderboard_entry(*learner, result));
+    entry.score = result.loss;
+    entry.hyperparameters.clear();
+  }
+  rank_candidates(board, metric);
+  board.candidates.resize(std::min(board.candidates.size(), kLeaderboardEntriesMax));
+  return board;
+}
+
 Leaderboard stored_leaderboard(const formats::ModelFile& model) {
   return decode_leaderboard(model.metadata_value(kLeaderboardKey));
 }

@@ -32,6 +32,11 @@ inline constexpr const char* kLeaderboardKey = "leaderboard";
                                            const Measurement& measured,
                                            const Metrics& metrics);
 
+/// Lists the `candidates` of an unfinished ensemble by the losses that its selection has computed
+/// anyway. The result has neither a score of its own nor hyperparameters.
+[[nodiscard]] Leaderboard provisional_leaderboard(const EnsemblePlan& plan,
+                                                  std::span<const ml::CandidateResult> candidates);
+
 /// Returns the leaderboard in a model's metadata, which is empty if it is absent or malformed.
 [[nodiscard]] Leaderboard stored_leaderboard(const formats::ModelFile& model);
 

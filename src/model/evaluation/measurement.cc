@@ -8,6 +8,7 @@
 #include "base/time.h"
 #include "ml/ensemble/decision_tuning.h"
 #include "ml/predictor.h"
+#include "model/evaluation/leaderboard.h"
 #include "model/evaluation/trained_model.h"
 #include "model/formats/shard_blob.h"
 #include "protocol/row_mask.h"
@@ -214,14 +215,19 @@ ValidationResult validate(const JobSpecification& specification,
           : trained_members(specification, results);
   const Measurement measured = measure(specification, trained, load, stop);
   const Metrics metrics = measured.scores.metrics();
-  return validation_result(
-      specification, metrics, to_seconds(TimePoint::clock::now() - start), measured.rows_left_out);
+  return validation_result(specification,
+                           metrics,
+                           to_seconds(TimePoint::clock::now() - start),
+                           measured.rows_left_out,
+                           trained.selection.candidates);
 }
 
 ValidationResult validation_result(const JobSpecification& specification,
                                    const Metrics& metrics,
                                    double seconds,
-                                   std::uint64_t rows_left_out) {
+                                   std::uint64_t rows_left_out,
+                                   std::span<const ml::CandidateResult> candidates) {
+  const EnsemblePlan* const plan = specification.ensemble();
   const Metric& metric = metric_by_name(metric_name(specification), specification.objective());
   const std::optional<double> value = value_of(metric, metrics);
   return {.error = value_of(metric_by_name("", specification.objective()), metrics)
@@ -229,7 +235,10 @@ ValidationResult validation_result(const JobSpecification& specification,
           .seconds = seconds,
           .rows_left_out = rows_left_out,
           .cost = value ? std::optional(metric.cost(*value)) : std::nullopt,
-          .score = value};
+          .score = value,
+          .leaderboard = plan != nullptr
+                             ? encode_leaderboard(provisional_leaderboard(*plan, candidates))
+                             : ""};
 }
 
 }  // namespace gradmill::evaluation

@@ -40,10 +40,13 @@ struct Measurement {
                                         const BlobLoader& load,
                                         const std::stop_token& stop);
 
-/// Picks the validation error and the job's metric from `metrics`.
-[[nodiscard]] ValidationResult validation_result(const JobSpecification& specification,
-                                                 const Metrics& metrics,
-                                                 double seconds,
-                                                 std::uint64_t rows_left_out);
+/// Picks the validation error and the job's metric from `metrics`, and ranks an ensemble's
+/// `candidates`.
+[[nodiscard]] ValidationResult validation_result(
+    const JobSpecification& specification,
+    const Metrics& metrics,
+    double seconds,
+    std::uint64_t rows_left_out,
+    std::span<const ml::CandidateResult> candidates = {});
 
 }  // namespace gradmill::evaluation

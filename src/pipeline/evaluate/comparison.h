@@ -6,6 +6,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "gradmill/evaluation_options.h"
@@ -20,6 +21,7 @@ struct ComparedModel {
   Predictions predictions;
   std::vector<std::uint32_t> classes;  ///< The index in Comparison::labels of each of its classes.
   std::optional<double> threshold;     ///< If it was tuned.
+  std::string training = "null";       ///< See evaluation::training_summary().
 };
 
 /// Predictions and true values in common terms.
@@ -57,6 +59,11 @@ class ComparisonBuilder {
            const model::Model& model,
            const ComparisonReader& read,
            const model::PredictOptions& run);
+
+  /// Sets ComparedModel::training of the model that was added last.
+  void describe_training(std::string summary) {
+    result_.models.back().training = std::move(summary);
+  }
 
   /// Requires a call of add(). Throws Error(kInvalidInput) if no row can be evaluated.
   [[nodiscard]] Comparison finish() &&;

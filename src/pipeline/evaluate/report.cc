@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/formats/natural_order.h"
+#include "base/json_text.h"
 #include "base/stop.h"
 #include "ml/threads/parallel.h"
 #include "model/evaluation/plots.h"
@@ -257,6 +258,7 @@ ReportJson evaluated_models(const Comparison& comparison,
           reference.empty() ? ReportJson::object()
                             : estimates_json(paired_differences(samples, reference), bootstrap)}});
     models.back().update(scorer.details(rows, scores, has_plots));
+    models.back()["training"] = has_plots ? parse_ordered_json(compared.training) : ReportJson();
     if (reference.empty()) {
       reference = std::move(samples);
     }
@@ -302,6 +304,8 @@ ReportJson evaluation_report(const Comparison& comparison,
       {"resamples", bootstrap.resamples()},
       {"resample_rows", bootstrap.resample_rows()},
       {"resampled_by", comparison.subject_column},
+      {"baseline",
+       ModelScorer(comparison, comparison.models.front()).scores(comparison.rows).baseline()},
       {"models", evaluated_models(comparison, comparison.rows, bootstrap, true, run)},
       {"by", options.by},
       {"groups", ReportJson::array()},

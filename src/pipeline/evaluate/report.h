@@ -23,7 +23,8 @@ namespace gradmill::pipeline {
 /// Serialises a report, and replaces any invalid UTF-8 in its labels.
 [[nodiscard]] std::string report_text(const nlohmann::ordered_json& report);
 
-/// Returns a self-contained page that shows a report_text(), whose strings may be hostile.
+/// Returns a self-contained page with today's date. It shows the JSON of a struct Evaluation,
+/// TrainingSummary or Leaderboard, whose strings may be hostile.
 [[nodiscard]] std::string report_html(std::string_view json);
 
 }  // namespace gradmill::pipeline

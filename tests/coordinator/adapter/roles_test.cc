@@ -68,7 +68,7 @@ const std::map<std::string, std::set<std::string>> kServed = {
       "deleteJob",     "deleteModel",    "getFileChunk",  "getFiles",     "importModel",
       "listObjects",   "readObject",     "locateFile",    "promoteModel", "putBlob",
       "putFileChunk",  "removeNode",     "rollbackModel", "setBatchRows", "setFaults",
-      "setScheduling", "submitJob"}}};
+      "setScheduling", "submitJob",      "annotateJob"}}};
 
 /// Returns an empty list for a call without an entry.
 std::string served_by(const std::string& call) {

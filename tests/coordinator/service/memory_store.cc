@@ -163,6 +163,12 @@ void MemoryStore::keep(const StateChanged& record) {
   }
 }
 
+void MemoryStore::keep(const JobAnnotated& record) {
+  if (StoredJob* const job = find(record.job)) {
+    job->options.run = record.run;
+  }
+}
+
 void MemoryStore::keep(const JobReleased& record) {
   if (StoredJob* const job = find(record.job)) {
     job->end.resumable = false;

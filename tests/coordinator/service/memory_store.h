@@ -100,6 +100,7 @@ class MemoryStore final : public JobStore {
   void keep(const JobCommitted& record);
   void keep(const ResultTaken& record);
   void keep(const StateChanged& record);
+  void keep(const JobAnnotated& record);
   void keep(const JobReleased& record);
   void keep(const JobRemoved& record);
   void keep(const JobLogged& record);

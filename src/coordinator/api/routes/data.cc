@@ -12,6 +12,7 @@
 #include "pipeline/prediction_job.h"
 #include "pipeline/stored_prediction.h"
 #include "serving/rest/embedded.h"
+#include "table/profile/distribution.h"
 #include "wire/diagnostic_convert.h"
 #include "wire/prediction_convert.h"
 #include "wire/schema_convert.h"
@@ -88,6 +89,18 @@ std::vector<std::vector<std::string>> preview_of(const table::Table& table) {
   return rows;
 }
 
+std::map<std::string, std::vector<std::int64_t>> histograms_of(const table::Table& table,
+                                                               const table::Schema& schema) {
+  constexpr std::size_t kBins = 20;
+  std::map<std::string, std::vector<std::int64_t>> histograms;
+  for (std::size_t n = 0; n < schema.columns.size(); ++n) {
+    if (const table::ColumnSummary& column = schema.columns[n]; !column.minimum.empty()) {
+      histograms[column.name] = table::histogram(table.columns[n], column.date_format, kBins);
+    }
+  }
+  return histograms;
+}
+
 wire::DataDescription describe_data(Call& call, const wire::DescribeDataRequest& request) {
   constexpr std::uint64_t kDescribedBytes = std::uint64_t{32} << 20U;
   const bool is_in_bucket = is_s3_url(request.data_id);
@@ -112,7 +125,9 @@ wire::DataDescription describe_data(Call& call, const wire::DescribeDataRequest&
   description.names = names_in(table);
   description.preview = preview_of(table);
   try {
-    description.__set_schema(wire::to_wire(trainable_schema(table, options.columns)));
+    const table::Schema schema = trainable_schema(table, options.columns);
+    description.__set_schema(wire::to_wire(schema));
+    description.histograms = histograms_of(table, schema);
   } catch (const Error& error) {
     // The caller can still choose another label by name.
     description.__set_error(wire::to_wire(error.diagnostic()));

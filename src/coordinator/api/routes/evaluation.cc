@@ -8,15 +8,17 @@
 #include "coordinator/api/model_data.h"
 #include "coordinator/api/routes/routes.h"
 #include "model/evaluation/plots.h"
+#include "model/evaluation/training_summary.h"
+#include "model/explanation/dependence.h"
 #include "pipeline/evaluate/report.h"
 #include "protocol/model_name.h"
 
 namespace gradmill::coordinator::web {
 namespace {
 
-/// Returns a model file that has only its problem and its plots.
+/// Returns a model file that has only its problem, its plots and the summary of its training.
 std::shared_ptr<const formats::ModelFile> plotted_file(const Call& call,
-                                                       const ModelVersion& version) {
+                                                       const ServedModel& version) {
   if (auto cached = call.backend.plots.find(version.file.digest)) {
     return cached;
   }
@@ -25,8 +27,10 @@ std::shared_ptr<const formats::ModelFile> plotted_file(const Call& call,
       call.backend.coordinator.results().get_blob(version.file).bytes, version.model);
   const auto reduced = std::make_shared<formats::ModelFile>();
   reduced->problem = file.problem;
-  std::uint64_t bytes = metadata_bytes(served_model_of(version));
-  for (const char* const key : {evaluation::kPlotsKey, evaluation::kImportanceKey}) {
+  std::uint64_t bytes = metadata_bytes(version);
+  bytes += (reduced->metadata[evaluation::kPlotsKey] = file.metadata_value(evaluation::kPlotsKey))
+               .size();
+  for (const char* const key : evaluation::kTrainingSummaryKeys) {
     bytes += (reduced->metadata[key] = file.metadata_value(key)).size();
   }
   call.backend.plots.put(version.file.digest, reduced, bytes);
@@ -40,7 +44,8 @@ Error absent_plot(const std::string& what) {
 
 wire::Residuals model_residuals(Call& call, const wire::ServedModelRequest& request) {
   const auto version = call.backend.coordinator.models().resolve(request.model);
-  const evaluation::Plots plots = evaluation::stored_plots(*plotted_file(call, *version));
+  const evaluation::Plots plots =
+      evaluation::stored_plots(*plotted_file(call, served_model_of(*version)));
   if (plots.residuals.empty()) {
     throw absent_plot("residuals");
   }
@@ -58,7 +63,8 @@ wire::ClassCurves model_curves(Call& call, const wire::ClassCurvesRequest& reque
       request.__isset.label ? model::find_class_index(labels, request.label, "'label'")
       : labels.size() == 2  ? version->positive_class
                             : std::min(labels.size(), evaluation::kPlottedClassesMax) - 1;
-  const evaluation::Plots plots = evaluation::stored_plots(*plotted_file(call, *version));
+  const evaluation::Plots plots =
+      evaluation::stored_plots(*plotted_file(call, served_model_of(*version)));
   if (!plots.curves.contains(positive)) {
     throw absent_plot(plots.curves.empty() ? "curves" : "curves of this class");
   }
@@ -68,7 +74,8 @@ wire::ClassCurves model_curves(Call& call, const wire::ClassCurvesRequest& reque
 
 wire::ModelImportance model_importance(Call& call, const wire::ServedModelRequest& request) {
   const auto version = call.backend.coordinator.models().resolve(request.model);
-  const std::string text = plotted_file(call, *version)->metadata_value(evaluation::kImportanceKey);
+  const std::string text =
+      plotted_file(call, served_model_of(*version))->metadata_value(evaluation::kImportanceKey);
   if (text.empty()) {
     throw Error(ErrorCode::kNotFound,
                 "the model file has no feature importance; measure it with gradmill explain");
@@ -99,17 +106,26 @@ nlohmann::ordered_json evaluate_stored(const Call& call, const wire::EvaluationR
       .resamples = wire::unsigned_from<std::uint32_t>(request.resamples, "'resamples'"),
       .seed = wire::unsigned_from<std::uint32_t>(request.seed, "'seed'")};
   pipeline::ComparisonBuilder builder(options);
+  // Reading a file reserves memory, so it must precede the evaluation's exclusive reservation.
+  std::vector<std::pair<std::shared_ptr<const ServedModel>, std::string>> versions;
+  for (const std::string& reference : request.models) {
+    const std::shared_ptr<const ServedModel> version = call.backend.predictor.served(reference);
+    const auto signature = call.backend.predictor.signature(*version);
+    versions.emplace_back(version,
+                          evaluation::training_summary(*plotted_file(call, *version),
+                                                       signature->encoder.header().targets));
+  }
   const EvaluationData data(call, request.data_id, request.models.size());
   std::stop_source abandoned;
   const std::jthread watcher = stop_on_hang_up(call, abandoned);
   const model::PredictOptions run = {.stop = abandoned.get_token()};
-  for (const std::string& reference : request.models) {
-    const std::shared_ptr<const ServedModel> version = call.backend.predictor.served(reference);
+  for (const auto& [version, summary] : versions) {
     const std::shared_ptr<const model::Model> loaded = model_to_evaluate(call, version);
     const auto read = [&](const std::vector<std::string>& keep) {
       return data.read(*version, loaded->signature(), keep);
     };
     builder.add(version_reference(version->model, version->version), *loaded, read, run);
+    builder.describe_training(summary);
   }
   return pipeline::evaluation_report(std::move(builder).finish(), request.data_id, options, run);
 }
@@ -132,7 +148,7 @@ double rounded_input(const table::NumericInput& input, double value) {
   }
   const double decimals = 5 - std::floor(std::log10(std::abs(value - input.mean)));
   const double scale = std::pow(10, std::clamp(decimals, 0.0, 12.0));
-  return std::round(value * scale) / scale;
+  return std::round(value * scale) / scale + 0.0;  // The sum turns -0 into 0.
 }
 
 /// Returns the row with the fewest missing values among the first rows.
@@ -172,6 +188,42 @@ wire::ExampleRow model_example(Call& call, const wire::ServedModelRequest& reque
   return example;
 }
 
+wire::PartialDependence model_dependence(Call& call, const wire::DependenceRequest& request) {
+  const auto version = call.backend.coordinator.models().resolve(request.model);
+  const auto served = std::make_shared<const ServedModel>(served_model_of(*version));
+  const auto signature = call.backend.predictor.signature(*served);
+  require_input(!signature->takes_items(), "only a model that was trained on a table has columns");
+  const ModelRows rows = request.data_id.empty()
+                             ? rows_of_model(call, *version, *signature)
+                             : rows_of_stored_table(call, request.data_id, *signature);
+  std::stop_source abandoned;
+  const std::jthread watcher = stop_on_hang_up(call, abandoned);
+  const DependenceResult result = model::partial_dependence(*model_to_evaluate(call, served),
+                                                            rows.table,
+                                                            rows.incomplete,
+                                                            request.column,
+                                                            {.points = 32, .sample_rows = 500},
+                                                            {.stop = abandoned.get_token()});
+  wire::PartialDependence response;
+  response.column = result.column;
+  response.type = result.type;
+  response.rows = static_cast<std::int64_t>(result.rows);
+  response.values = result.values;
+  response.numbers = result.numbers;
+  response.outputs = signature->labels.empty() ? signature->encoder.header().target_names("value")
+                                               : signature->labels;
+  response.means = result.means;
+  for (const table::EncodedColumn& column : signature->encoder.columns()) {
+    const auto* const input = std::get_if<table::NumericInput>(&column.input);
+    if (rows.table.has_dates_as_seconds && input != nullptr && column.name == result.column) {
+      std::ranges::transform(result.numbers, response.values.begin(), [&](double number) {
+        return rest::input_text(*input, rounded_input(*input, number));
+      });
+    }
+  }
+  return response;
+}
+
 }  // namespace
 
 Routes evaluation_routes() {
@@ -184,6 +236,10 @@ Routes evaluation_routes() {
             "modelImportance",
             "Get the permutation importance of a model's input columns.",
             model_importance),
+      route("GET /api/v1/models/{model}/dependence",
+            "modelDependence",
+            "Get the partial dependence of a model's predictions on one column.",
+            model_dependence),
       route("GET /api/v1/models/{model}/example",
             "modelExample",
             "Get a row of a model's data, to try a prediction with.",
