@@ -29,11 +29,11 @@ const report = {
 <meta http-equiv="Content-Security-Policy" content="default-src 'none'; script-src ${hash(script)}; style-src ${hash(style)}">
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <meta name="color-scheme" content="light dark">
-<title>Evaluation</title>
+<title>gradmill</title>
 <style>${style}</style>
 <main></main>
 <noscript>This report requires JavaScript.</noscript>
-<script type="application/json" id="evaluation">EVALUATION_JSON</script>
+<script type="application/json" id="content" data-created="REPORT_UNIX_TIME">REPORT_JSON</script>
 <script>${script}</script>
 `;
     this.emitFile({ type: "asset", fileName: "report.html", source });

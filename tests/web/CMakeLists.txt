@@ -33,8 +33,13 @@ if(configuration STREQUAL "release")
   add_test(NAME page.pretrained COMMAND node "${PROJECT_SOURCE_DIR}/web/tests/pretrained_test.js")
   add_test(NAME page.story COMMAND node "${PROJECT_SOURCE_DIR}/web/tests/story_test.js")
   add_test(NAME page.workflow COMMAND node "${PROJECT_SOURCE_DIR}/web/tests/workflow_test.js")
-  set_tests_properties(page.built page.join page.serve page.pretrained page.story page.workflow PROPERTIES LABELS web COST 10 TIMEOUT 300)
+  add_test(NAME page.notebook COMMAND node "${PROJECT_SOURCE_DIR}/web/tests/notebook_test.js")
+  set_tests_properties(page.notebook PROPERTIES
+                       ENVIRONMENT "GRADMILL_PYTHON=${python};PYTHONPATH=${PROJECT_BINARY_DIR}/python;PYTHONDONTWRITEBYTECODE=1")
+  set_tests_properties(page.built page.join page.notebook page.serve page.pretrained page.story page.workflow
+                       PROPERTIES LABELS web COST 10 TIMEOUT 300)
   # It keeps two processors busy by itself.
   set_tests_properties(page.browser PROPERTIES LABELS web RUN_SERIAL ON TIMEOUT 600)
-  gradmill_suite(browser TESTS page.browser page.built page.join page.serve page.pretrained page.story page.workflow)
+  gradmill_suite(browser TESTS page.browser page.built page.join page.notebook page.serve page.pretrained page.story
+                 page.workflow)
 endif()

@@ -7,35 +7,32 @@ import { connect } from "./api/events";
 import { Session, useAction, useQuery } from "./api/hooks";
 import { ComparePage } from "./pages/compare";
 import { FilePage, FilesPage } from "./pages/files";
+import { HomePage } from "./pages/home";
 import { JobPage } from "./pages/job";
 import { JobsPage } from "./pages/jobs";
-import { ModelPage, ModelsPage } from "./pages/models";
+import { ModelPage } from "./pages/model";
+import { ModelsPage } from "./pages/models";
 import { NodesPage } from "./pages/nodes";
 import { ServedPage } from "./pages/served";
 import { TrainPage } from "./pages/train";
 import { TrainImagesPage } from "./pages/train_images";
 import { UploadPage } from "./pages/upload";
 import { SignInPage, UsersPage } from "./pages/users";
+import { useRoute } from "./route";
 import { link } from "./text";
 import "./style.css";
 
-function currentRoute(): string[] {
-  try {
-    return location.hash.split("/").slice(1).map(decodeURIComponent);
-  } catch {
-    return [];
-  }
-}
-
 function Page({ part, ids }: { part: string; ids: string[] }) {
   const id = ids.at(0);
-  if (!useContext(Session).role) return <SignInPage />;
+  const { role } = useContext(Session);
+  if (!role) return <SignInPage />;
   if (ids.length > 1 && (part === "jobs" || part === "models")) return <ComparePage part={part} ids={ids} />;
   if (part === "jobs") return id ? <JobPage id={id} /> : <JobsPage />;
   if (part === "models") return id ? <ModelPage id={id} /> : <ModelsPage />;
   if (part === "files") return id && !id.endsWith("/") ? <FilePage name={id} /> : <FilesPage folder={id ?? ""} />;
   if (part === "nodes") return <NodesPage />;
   if (part === "users") return <UsersPage />;
+  if (part !== "train" || role === "viewer") return <HomePage />;
   if (id?.endsWith("/") && !isInBucket(id)) return <TrainImagesPage id={id} />;
   return id ? <TrainPage id={id} /> : <UploadPage />;
 }
@@ -45,6 +42,7 @@ function Header({ part }: { part: string }) {
   const { act } = useAction();
   const parts: Record<string, string> = role
     ? {
+        "": "Home",
         ...(role !== "viewer" && { train: "Train" }),
         jobs: "Jobs",
         models: "Models",
@@ -55,11 +53,11 @@ function Header({ part }: { part: string }) {
     : {};
   return (
     <header>
-      <a class="brand" href="/">
+      <a class="brand" href={link()}>
         <img src="/icon.svg" alt="" width={26} height={26} />
         gradmill
       </a>
-      <nav>
+      <nav aria-label="Main">
         {Object.entries(parts).map(([name, text]) => (
           <a href={link(name)} aria-current={name === part && "page"}>
             {text}
@@ -79,23 +77,16 @@ function Header({ part }: { part: string }) {
 }
 
 function App() {
-  const [route, setRoute] = useState(currentRoute);
+  const [part = "", ...segments] = useRoute().segments;
+  const ids = segments.filter(Boolean);
   const [isOnline, setOnline] = useState(true);
   // Poll while disconnected, because the event stream also closes when the session ends.
   const { data: session, error } = useQuery(() => unwrap(api.GET("/api/v1/session")), [], {
     always: !isOnline,
     pause: 1000,
   });
-  useEffect(() => {
-    window.onhashchange = () => {
-      setRoute(currentRoute());
-      scrollTo(0, 0);
-    };
-    setRoute(currentRoute());
-  }, []);
+  useEffect(() => scrollTo(0, 0), [link(part, ...ids)]);
   useEffect(() => (session?.role ? connect(setOnline) : setOnline(true)), [session?.role, session?.user]);
-  const part = (route[0] || "train") === "train" ? (session?.role === "viewer" ? "jobs" : "train") : route[0];
-  const ids = part === route[0] ? route.slice(1).filter(Boolean) : [];
   return (
     <Session.Provider value={session ?? { user: null, role: null, has_users: true }}>
       <Header part={part} />

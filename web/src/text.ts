@@ -9,7 +9,18 @@ export function number(value: Maybe, digits = 4): string {
   return size >= 1000 && size < 1e15 ? whole.format(value) : String(+value.toPrecision(digits));
 }
 
-export const percent = (share: Maybe) => (share == null ? "–" : `${(100 * share).toFixed(1)}%`);
+/** Like toFixed(), but a value that rounds to zero has no sign. */
+export const fixed = (value: number, places: number) => (+value.toFixed(places) || 0).toFixed(places);
+
+export const percent = (share: Maybe) => (share == null ? "–" : `${fixed(100 * share, 1)}%`);
+
+/** Rounds the long decimals in a text from the server, such as the value of a hyperparameter. */
+export const rounded = (text: string) => text.replace(/-?\d+\.\d{5,}(e[-+]?\d+)?/g, (digits) => number(+digits));
+
+/** Formats a count with its noun, as in "1 row" or "2,000 rows". */
+export const counted = (count: number, noun: string) => `${number(count)} ${noun}${count === 1 ? "" : "s"}`;
+
+export const capitalized = (text: string) => text.replace(/^./, (first) => first.toUpperCase());
 
 function inUnits(value: number, units: [number, string][]) {
   const [size, name] = units.find(([size]) => value >= size) ?? units.at(-1)!;
@@ -29,6 +40,9 @@ export const timeOfDay = (time: string | null) => (time ? times.format(new Date(
 
 /** Returns the last segment of a stored file's name. */
 export const baseName = (name: string) => name.slice(name.lastIndexOf("/") + 1);
+
+/** Shortens the name of a run's data for display. */
+export const dataName = (data: string) => data.replace(/^store:/, "");
 
 export const words = (code: string) => code.replaceAll("_", " ");
 

@@ -30,6 +30,7 @@ export const stopAll = () => Promise.all([browser?.close(), cluster.stop()]);
 
 export const press = (name, on = page) => on.getByRole("button", { name, exact: true }).first().click();
 export const follow = (name, on = page) => on.getByRole("link", { name, exact: true }).first().click();
+export const openTab = (name, on = page) => follow(name, on.getByRole("navigation", { name: "Sections" }));
 export const see = (text, on = page) => on.getByText(text).filter({ visible: true }).first().waitFor();
 export const find = (selector, on = page) => on.locator(selector).first().waitFor({ state: "attached" });
 export const card = (name) => page.getByRole("region", { name });
@@ -59,9 +60,26 @@ export async function screenshot(name, options, of = page) {
   await of.screenshot({ path: `${ROOT}/build/screenshots/${name}.png`, caret: "initial", ...options });
 }
 
+/** Lists the controls that the Tab key cannot reach. */
+async function unreachableControls() {
+  return page.evaluate(() =>
+    [...document.querySelectorAll("a, button, input, select, textarea, summary")]
+      .filter((control) => control.checkVisibility() && !control.disabled)
+      .filter((control) => control.tabIndex < 0 || (control.tagName === "A" && !control.href))
+      .map((control) => control.outerHTML),
+  );
+}
+
 /** Checks accessibility and page width, in dark mode at phone size and light mode at desktop size. */
 export async function inspect(name) {
   await page.evaluate(axe.source);
+  problems.push(...(await unreachableControls()));
+  const texts = await page.evaluate(() => [
+    document.body.innerText,
+    ...[...document.querySelectorAll("input")].map(({ value }) => value),
+  ]);
+  const negativeZero = texts.join("\n").match(/(?<![\w.])-0(\.0*)?(?![\w.]).*/);
+  if (negativeZero) problems.push(`${name} shows ${negativeZero[0]}`);
   for (const [colorScheme, size] of [
     ["dark", { width: 360, height: 740 }],
     ["light", WIDE],
@@ -71,9 +89,7 @@ export async function inspect(name) {
     const { violations } = await page.evaluate(() => window.axe.run({ resultTypes: ["violations"] }));
     await page.evaluate(() => scrollTo(0, 0));
     await screenshot(`${name}-${colorScheme}`, { fullPage: true });
-    for (const { id, impact, nodes } of violations) {
-      if (["serious", "critical"].includes(impact)) problems.push(`${name}, ${colorScheme}: ${id} ${nodes[0].html}`);
-    }
+    for (const { id, nodes } of violations) problems.push(`${name}, ${colorScheme}: ${id} ${nodes[0].html}`);
     if ((await page.evaluate(() => document.documentElement.scrollWidth)) > size.width)
       problems.push(`${name} is too wide`);
   }

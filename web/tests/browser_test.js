@@ -13,6 +13,7 @@ import {
   follow,
   inspect,
   open,
+  openTab,
   page,
   press,
   problems,
@@ -65,8 +66,8 @@ async function drop(name, text) {
 describe("the web UI", () => {
   before(async () => {
     await cluster.startCoordinator();
-    await cluster.startNode();
-    await cluster.startNode("0.3");
+    await cluster.startNode("0", "--name", "node-1");
+    await cluster.startNode("0.3", "--name", "node-2");
     writeFileSync(`${cluster.directory}/homes.csv`, homes());
     await startBrowser();
   });
@@ -75,7 +76,8 @@ describe("the web UI", () => {
 
   it("is small and warns that authentication is off", async () => {
     await see("No users");
-    await inspect("upload");
+    await see("Train your first model");
+    await inspect("first-use");
     const fresh = await open(); // A warm browser with an empty cache.
     await see("No users", fresh);
     const bytes = await fresh.evaluate(() =>
@@ -101,11 +103,25 @@ describe("the web UI", () => {
     await see("is not a number");
     await press("Undo change");
     await page.getByRole("alert").waitFor({ state: "detached" });
+    await row(/^area/)
+      .getByRole("img", { name: /^Distribution: \d+(, \d+){19} rows/ })
+      .waitFor();
+    await row(/^district/)
+      .getByRole("img", { name: /^Distribution: \d+, \d+, \d+ rows/ })
+      .waitFor();
+    await expand("Name, tags and note");
+    await page.getByLabel("Tags").fill("first, spring");
     await inspect("train");
     cluster.client("fault", "set", "all", "--delay-ms", "700");
     await press("Train");
     await page.getByRole("img", { name: /^accuracy by epoch: [1-9]/ }).waitFor();
     await find("[data-word=running]");
+    await see("The candidates so far", card("Leaderboard"));
+    await card("Tasks")
+      .getByRole("row", { name: /fold 1 node-\d/ })
+      .first()
+      .waitFor();
+    await inspect("running");
     cluster.client("fault", "clear", "all");
     await see(/Accuracy: [789]\d/);
     await page.getByRole("img", { name: /^accuracy by epoch: [1-9].*; kept epoch \d+$/ }).waitFor();
@@ -141,6 +157,24 @@ describe("the web UI", () => {
     await page.goBack();
   });
 
+  it("renames a run, and shows it on the home page", async () => {
+    await page.getByRole("heading", { name: `${MODEL}-1` }).waitFor();
+    await press("Edit name, tags and note");
+    await page.getByLabel("Run name").fill("With prices");
+    await page.getByLabel("Note").fill("Asking prices only.");
+    await page.getByLabel("Run name").press("Enter");
+    await page.getByRole("heading", { name: "With prices" }).waitFor();
+    await follow("Home");
+    await card("Recent runs")
+      .getByRole("row", { name: /With prices.*spring.*log loss.*homes.csv.*600 rows/ })
+      .waitFor();
+    await see("version 1", card("Best models"));
+    await see("of 2 slots busy on 2 nodes", card("Cluster load"));
+    await inspect("home");
+    await follow("With prices");
+    await see("Asking prices only.");
+  });
+
   it("retrains with the saved column options and shows the champion", async () => {
     await follow("Edit and retrain");
     assert.equal(await page.getByRole("checkbox", { name: "listed" }).isChecked(), false);
@@ -148,7 +182,7 @@ describe("the web UI", () => {
     await press("Train");
     await see("Version 1 is still the champion");
     await press("Promote this version");
-    await see(`${MODEL}@2 is worse than ${MODEL}@1`, page.getByRole("alert"));
+    await see(`${MODEL}@2: the model is no better than`, page.getByRole("alert"));
   });
 
   it("trains a regression model on an uploaded table using only the keyboard", async () => {
@@ -179,20 +213,24 @@ describe("the web UI", () => {
     await see("version 1");
     await inspect("models");
     await follow(MODEL);
+    await card("Classification curves").locator("canvas").first().waitFor();
+    await inspect("model");
+    await openTab("Versions");
     await press("Promote");
     await press(`Promote ${MODEL}@2 anyway`);
     await see(`${MODEL}, version 2`);
     await press("Roll back");
+    await see("rolled back");
+    await see("homes.csv@1");
+    await inspect("versions");
+    await follow("Serve it");
     await see(`"model":"${MODEL}@1"`);
     const [curl, python] = await card("Usage").locator("pre").allTextContents();
     assert.match(execSync(curl, { encoding: "utf8", stdio: "pipe" }), /"probabilities"/);
     assert.match(execSync("python3", { input: python, encoding: "utf8" }), /'probabilities'/);
     cluster.client("model", "export", MODEL, "--output", "homes.onnx");
     assert.ok((await download(() => follow("onnx"))).equals(readFileSync(`${cluster.directory}/homes.onnx`)));
-    await expand("Lineage");
-    await see("rolled back");
-    await see("homes.csv@1");
-    await inspect("model");
+    await inspect("serve");
   });
 
   it("uploads, downloads and locates the versions of a file", async () => {
@@ -235,7 +273,7 @@ describe("the web UI", () => {
     const followLineage = async () => {
       await follow("Models");
       await follow("Köln #1 + 100%");
-      await expand("Lineage");
+      await openTab("Versions");
       await follow(`${STORED}@1`);
     };
     await followLineage();
@@ -288,9 +326,13 @@ describe("the web UI", () => {
     await see("visits, version 1");
     await see("held-out values of patient", card("Evaluation"));
     await see("'billed'", card("Evaluation"));
+    await follow("Try a prediction");
     await card("Try it").getByLabel("note").fill("the pain was severe");
     await card("Try it").getByLabel("billed").selectOption("bed");
     await see("sent: ward");
+    await inspect("predict");
+    await openTab("Serve");
+    await see("curl");
     assert.deepEqual(await card("Usage").getByRole("link").allTextContents(), ["safetensors"]);
   });
 
@@ -383,7 +425,8 @@ describe("the web UI", () => {
     cluster.submitEndless("survivor");
     await follow("Jobs");
     await follow("survivor");
-    await see(cluster.nodes[1].address, card("Timeline"));
+    await see("node-2", card("Timeline"));
+    await see(/\d+ on node-\d/, card("Rounds"));
     cluster.nodes[1].kill("SIGSTOP");
     await page.waitForFunction(() => document.querySelector(".bar[title*='running'][title*='\u00a0s\\a']"));
     await cluster.kill(cluster.nodes[1]);
@@ -444,10 +487,11 @@ describe("the web UI", () => {
     assert.equal(await other.getByText(/^(Upload a|Download|Train|Delete|Location)/).count(), 0);
     await follow("Models", other);
     await follow(MODEL, other);
-    await see("Starts from typical values", other);
     await see("ROC (AUC", other);
     await see("Feature importance", other);
-    assert.equal(await other.getByText("Test on new data").count(), 0);
+    assert.equal(await other.getByRole("link", { name: /^(Test|Explain)$/ }).count(), 0);
+    await openTab("Predict", other);
+    await see("Starts from typical values", other);
     await other.getByLabel("Predict a whole file").setInputFiles(`${cluster.directory}/homes.csv`);
     await see("Downloaded predictions for homes.csv", other);
     await press("Delete");

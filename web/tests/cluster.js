@@ -74,9 +74,19 @@ export class Cluster {
     this.url = this.coordinator.log.match(/web UI at (\S+)/)[1];
   }
 
-  async startNode(load = "0") {
+  async startNode(load = "0", ...options) {
     this.nodes.push(
-      await this.#start("compute_node", "0", load, "--slots", "1", "--load-delay", "100ms", "--enable-fault-injection"),
+      await this.#start(
+        "compute_node",
+        "0",
+        load,
+        "--slots",
+        "1",
+        "--load-delay",
+        "100ms",
+        "--enable-fault-injection",
+        ...options,
+      ),
     );
     this.client("node", "join", this.nodes.at(-1).address);
   }

@@ -61,7 +61,7 @@ describe("a cluster with join tokens", () => {
     await follow("Jobs");
     await row(/stalled.*failed/).waitFor();
     await follow("stalled");
-    await see("Submitted by ada");
+    await see(/ by ada/);
     await cluster.enrollNode(cluster.address, JSON.parse(cluster.client("token", "create", "--format", "json")).token);
     await press("Resume");
     await see("running", page.getByRole("status"));

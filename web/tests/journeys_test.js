@@ -219,7 +219,7 @@ describe("a new user of the web UI", () => {
     );
     assert.deepEqual(
       tasks.filter(([, done]) => done > 0).map(([name]) => name),
-      [node],
+      ["local-2"],
     );
     await tryImages();
     await shoot("tuned");
@@ -248,17 +248,18 @@ describe("a new user of the web UI", () => {
     for (const [model, numbers] of Object.entries({ frozen: imageNumbers(300, 70), tuned: imageNumbers(400, 50) })) {
       await follow("Models");
       await follow(model);
+      await follow("Try a prediction");
       await page.getByLabel("Predict a folder").setInputFiles(writeImages(`for-${model}`, numbers));
       await outcome(card("Output"));
-      jobs.push({ id: page.url().split("/").at(-1), model, numbers });
+      jobs.push({ model, numbers });
     }
     await follow("Jobs");
     const bothAdvance = /^rows.s by time: [^;]*latest [\d.]*[1-9][^;]*; [^;]*latest [\d.]*[1-9]/;
     await card("Running jobs").getByRole("img", { name: bothAdvance }).waitFor({ timeout: 120_000 });
     await shoot("two-jobs");
-    for (const { id, model, numbers } of jobs) {
+    for (const { model, numbers } of jobs) {
       await follow("Jobs");
-      await follow(id, row(`${model}@1`));
+      await follow(`predict-${model}-1`);
       const { rows } = await predictions();
       const numberOf = (name) => +name.match(/(\d+)\.png$/)[1];
       assert.deepEqual(rows.map(([name]) => numberOf(name)).sort(), [...numbers].sort());

@@ -11,6 +11,7 @@ import {
   expand,
   follow,
   inspect,
+  openTab,
   page,
   press,
   problems,
@@ -86,6 +87,7 @@ describe("images and texts in the web UI", () => {
     await inspect("import");
     await page.getByLabel("Repository").fill("tiny/sentiment");
     await press("Import");
+    await openTab("Predict");
     for (const [text, label] of [
       ["awful film", "NEGATIVE"],
       ["we love you", "POSITIVE"],
@@ -94,6 +96,9 @@ describe("images and texts in the web UI", () => {
       await see(`Prediction: ${label}`);
     }
     await inspect("sentence");
+    await follow("Models");
+    await see("No models yet");
+    await see("sentiment", card("Pretrained models"));
   });
 
   it("trains on a dropped folder, classifies an image and finds the mistakes", async () => {
@@ -111,6 +116,7 @@ describe("images and texts in the web UI", () => {
     await see("at least two folders");
     await follow("images/colours/");
     await row("green 8 2").waitFor();
+    await seeImages(row("green 8 2"), 5);
     await inspect("train-images");
     await press("Train");
     await see("Accuracy: 83.3%");
@@ -128,6 +134,7 @@ describe("images and texts in the web UI", () => {
 
   it("shows working code examples for an image model", async () => {
     await follow("colours@1");
+    await openTab("Serve");
     await see("@photo.jpg");
     cpSync(local("images/blue/0.png"), local("photo.jpg"));
     const [curl, input] = await card("Usage").locator("pre").allTextContents();
@@ -137,6 +144,7 @@ describe("images and texts in the web UI", () => {
   });
 
   it("predicts an uploaded folder and downloads the same output as the CLI", async () => {
+    await openTab("Predict");
     await page.getByLabel("Predict a folder").setInputFiles(local("images"));
     const csv = String(await download(() => follow("Download predictions")));
     assert.equal(csv.match(/^to-predict\/images\/(\w+)\/\d.png,\1,/gm).length, 30);
@@ -145,7 +153,7 @@ describe("images and texts in the web UI", () => {
 
     const { job_id } = await cluster.call("models/colours");
     await follow("Jobs");
-    await follow(job_id);
+    await follow("colours-1");
     cluster.client("job", "output", job_id, "--output", "output.safetensors");
     assert.ok((await download(() => follow("Download model"))).equals(readFileSync(local("output.safetensors"))));
   });
@@ -261,10 +269,12 @@ describe("images and texts in the web UI", () => {
     await follow("Choose other data");
     await follow("images/upload-2/idx/");
     await row("1 10").waitFor();
+    await seeImages(card("Classes"), 12);
     await inspect("train-idx");
     await page.getByLabel("Architecture").selectOption("DINOv2-small");
     await press("Train");
     await follow("idx@1");
+    await openTab("Test");
     await card("Test on new data").getByLabel("Stored data").fill(`images/upload-2/idx/${images.name}`);
     await press("Evaluate");
     await see("20 rows", card("Metrics"));

@@ -8,6 +8,7 @@ import {
   expand,
   follow,
   inspect,
+  openTab,
   page,
   press,
   problems,
@@ -52,9 +53,12 @@ describe("the tutorial's story", () => {
   it("evaluates both versions", async () => {
     await follow("penguins@2");
     await card("Classification curves").locator("canvas").first().waitFor();
+    await card("Feature importance").getByText("bill_length_mm").waitFor();
+    await screenshot("web-ui", { clip: { x: 0, y: 0, width: 1200, height: 780 } });
+    await openTab("Predict");
     await press("Predict");
     await see(/species: \w+/);
-    await screenshot("web-ui", { fullPage: true, clip: { x: 0, y: 0, width: 1200, height: 1270 } });
+    await openTab("Test");
     await upload("Upload a table", "test.csv", csv(TEST), card("Test on new data"));
     await page.waitForFunction((input) => input.value, await page.getByLabel("Stored data").elementHandle());
     await page.getByLabel("Compare with").fill("penguins@1");
@@ -64,6 +68,7 @@ describe("the tutorial's story", () => {
   });
 
   it("promotes the better version", async () => {
+    await openTab("Versions");
     await card("Versions").getByRole("button", { name: "Promote" }).waitFor();
     await card("Versions").getByRole("button", { name: "Roll back" }).waitFor({ state: "detached" });
     await upload("Upload validation table", "test.csv", csv(TEST));

@@ -8,6 +8,7 @@ import {
   expand,
   follow,
   inspect,
+  openTab,
   page,
   press,
   problems,
@@ -77,11 +78,20 @@ describe("the work around a model", () => {
     await page.getByLabel("Positive class").selectOption("Chinstrap");
     for (const name of ["true positive rate", "precision", "observed frequency"])
       await chart(new RegExp(`^${name} by .*: [1-9]\\d* points of Chinstrap`));
+    await inspect("diagnostics");
+    await openTab("Explain");
+    await page.getByLabel("Column").selectOption("bill_length_mm");
+    await chart(/^mean probability by bill_length_mm: \d\d points of Adelie; .* Chinstrap; .* Gentoo/);
+    await inspect("dependence");
+    await page.getByLabel("Column").selectOption("island");
+    await see("Mean probability of Gentoo");
+    await upload("Use another table", "few.csv", sample.slice(0, 31).join("\n"));
+    await see("Averaged over 30 rows of store:to-evaluate/few.csv@1");
+    await openTab("Predict");
     await see("Starts from a row of the data");
     const fields = card("Try it").getByLabel(/_(mm|g)$/);
     const values = await fields.evaluateAll((all) => all.map(({ value }) => value));
     assert.ok(values.length === 4 && sample.some((line) => line.includes(values.join())), values.join());
-    await inspect("diagnostics");
   });
 
   it("counts a prediction that the user asks for, but not the opening of the form", async () => {
@@ -97,6 +107,7 @@ describe("the work around a model", () => {
 
   it("compares two versions on a table, in a report that hostile labels cannot script", async () => {
     const hostile = "</script><!--<img src=x onerror=alert(1)>";
+    await openTab("Test");
     await upload("Upload a table", "test.csv", sample.join("\n").replace("Adelie", hostile).replace("Dream", hostile));
     await page.getByLabel("Compare with").fill(`${MODEL}@2`);
     await page.getByLabel("Group by").fill("island");
@@ -109,19 +120,24 @@ describe("the work around a model", () => {
     await page.goto(`${cluster.url}/report.html`);
     await see(hostile, card("By island"));
     await chart(/^true positive rate by .*@2.*@1/);
+    await see(`${new Date().getFullYear()}`);
+    await see("Constant prediction");
+    for (const part of ["Leaderboard", "Feature importance"]) await card(`${part} of ${MODEL}@1`).waitFor();
     assert.equal(await page.locator("img").count(), 0);
     await inspect("report");
     await page.goto(modelPage);
   });
 
   it("compares versions, and keeps the selection when going back", async () => {
+    await openTab("Versions");
     for (const version of [1, 2]) await page.getByLabel(`Select ${MODEL}@${version}`).check();
     await press("Compare (2)");
     await chart(/^training loss by epoch: 12 points of .*@1.*; 8 points of .*@2/);
-    assert.deepEqual((await cells(/^learning rate/)).map(Number), [0.004, 0.0002]);
-    assert.equal(await row(/^batch size/).count(), 0);
+    assert.deepEqual((await cells(/^Learning rate/)).map(Number), [0.004, 0.0002]);
+    assert.equal(await row(/^Batch size/).count(), 0);
     await page.getByLabel("Only differences").uncheck();
-    assert.deepEqual(await cells(/^batch size/), ["16", "16"]);
+    assert.deepEqual(await cells(/^Batch size/), ["16", "16"]);
+    assert.deepEqual(await cells(/^Training rows/), ["344", "344"]);
     await page.goBack();
     await see("Compare (2)");
   });
@@ -129,6 +145,7 @@ describe("the work around a model", () => {
   it("predicts a file of more than 8 MB as a job", async () => {
     const lines = sample.map((line, n) => `${line},${n ? "x".repeat(3000) : "remark"}`);
     const rows = Array(10).fill(lines.slice(1)).flat();
+    await openTab("Predict");
     await upload("Predict a whole file", "large.csv", [lines[0], ...rows].join("\n"));
     const output = String(await download(() => follow("Download predictions")));
     assert.equal(output.match(/x,(Adelie|Chinstrap|Gentoo),/g).length, rows.length);
@@ -141,23 +158,27 @@ describe("the work around a model", () => {
     await see("23 of 23 jobs");
     const ranked = (await cluster.call("jobs")).jobs
       .filter((job) => job.registered)
+      .map((job) => ({ ...job, name: job.run.name }))
       .sort((a, b) => a.metrics.log_loss - b.metrics.log_loss);
     await page.getByLabel("Sort by").selectOption("log loss");
     assert.deepEqual(
       await listed(),
-      ranked.slice(0, 20).map((job) => job.job_id),
+      ranked.slice(0, 20).map((job) => job.name),
     );
     await page.getByLabel("Order").selectOption("descending");
     await press("Next");
-    assert.equal((await listed())[1], ranked[0].job_id); // Only the job without metrics follows.
+    assert.equal((await listed())[1], ranked[0].name); // Only the job without metrics follows.
     await page.getByLabel("At most").fill(String(ranked[0].metrics.log_loss));
-    assert.deepEqual(await listed(), [ranked[0].job_id]);
+    assert.deepEqual(await listed(), [ranked[0].name]);
     await page.getByLabel("At most").fill("");
+    await page.getByLabel("Preset").selectOption("fast");
+    await see("20 of 23 jobs");
+    await page.getByLabel("Preset").selectOption("all");
     await page.getByLabel("Search").fill("PENGUINS");
     await see("3 of 23 jobs");
     await page.getByLabel("Type").selectOption("ensemble");
     await see("2 of 23 jobs");
-    for (const job of jobs) await page.getByLabel(`Select ${job}`).check();
+    for (const number of [1, 2]) await page.getByLabel(`Select ${MODEL}-${number}`).check();
     await inspect("job-search");
   });
 
@@ -180,7 +201,11 @@ describe("the work around a model", () => {
     }
     await press("Compare (2)");
     await see("validated on different rows");
-    assert.deepEqual(await cells(/^target/), ["y", "species"]);
+    assert.deepEqual(await cells(/^Target/), ["y", "species"]);
+    assert.deepEqual(await cells(/^Preset/), ["fast", "default"]);
+    assert.deepEqual(await cells(/^Training rows/), ["4", "344"]);
+    assert.equal(await card("Parameters").getByRole("cell", { name: "–" }).count(), 0);
+    await inspect("compare-models");
   });
 
   it("says that a residual plot is a sample, and whether it has the largest errors", async () => {

@@ -170,11 +170,14 @@ async function storedImages(prefix: string) {
   return images;
 }
 
-/** Counts the stored images in each class folder below `prefix`. */
-export async function countClasses(prefix: string) {
-  const counts = new Map<string, number>();
-  for (const { label } of await storedImages(prefix)) counts.set(label, (counts.get(label) ?? 0) + 1);
-  return counts;
+/** Returns the names of the stored images in each class folder below `prefix`. */
+export async function imagesByClass(prefix: string) {
+  const classes = new Map<string, string[]>();
+  for (const { label, name } of await storedImages(prefix)) {
+    if (!classes.has(label)) classes.set(label, []);
+    classes.get(label)!.push(name);
+  }
+  return classes;
 }
 
 /**

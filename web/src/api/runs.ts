@@ -13,6 +13,8 @@ export interface Run {
   columns?: Api["ModelColumns"];
 }
 
+export const presetOf = (options: { preset?: string }) => (options.preset ?? "auto").replace("auto", "default");
+
 export const hasFits = (job?: Job) => ["ensemble", "search", "cnn"].includes(job?.kind ?? "");
 
 /** Fetches a job and appends its new rounds to `before`. Sets `round` to the last finished round. */

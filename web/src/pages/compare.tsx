@@ -2,45 +2,86 @@
 import type { ComponentChildren as Children } from "preact";
 import { useState } from "preact/hooks";
 import { useQuery } from "../api/hooks";
-import { hasFits, runOfJob, runOfModel, type Run } from "../api/runs";
+import { hasFits, presetOf, runOfJob, runOfModel, type Run } from "../api/runs";
 import { hyperparametersOf, settingsOf } from "../api/specification";
 import { byEpoch, curveMetric, leadingCurve, scoreByRound } from "../curves";
+import { optionCaption } from "../form_text";
 import { higherIsBetter, metricName, metricValue } from "../metrics";
 import { Card, ErrorMessage, Pager, Title, useSlice, Warning } from "../parts/basics";
 import { Chart, type Point } from "../parts/chart";
-import { duration, link, number } from "../text";
+import { membersText } from "../parts/result";
+import { dataName, duration, link, number, rounded } from "../text";
 
 type Part = "jobs" | "models";
 type Props = { part: Part; runs: Run[] };
 
 const keysOf = (records: object[]) => [...new Set(records.flatMap(Object.keys))];
 
-/** Returns the hyperparameters of the model or, if there is none, of the job's first candidate. */
-function parametersOf({ job, plan, model, columns }: Run): Record<string, string> {
-  const settings = settingsOf(plan);
-  const rule = model
-    ? model.hyperparameters.map(({ name, value }) => [name, value] as const)
-    : hyperparametersOf(settings);
-  const all = {
-    "job type": job?.kind,
-    data: model?.inputs
-      .slice(0, 2)
-      .map(({ name, version }) => `${name}@${version}`)
-      .join(", "),
-    target: columns?.targets.join(", "),
-    backbone: model?.backbone?.source,
-    "validation split": (model ?? plan)?.split,
-    "selection metric": metricName((model ?? plan)?.metric ?? ""),
-    members: model?.members,
-    topology: model?.member_groups.map((group) => group.topology).join(", ") ?? settings.units?.join("-"),
-    ...(model ? model.member_groups[0]?.properties : { activation: settings.activation }),
-    seed: (model ?? settings).seed,
-    ...Object.fromEntries(rule.map(([name, value]) => [name.replace(/_/g, " "), value])),
-    ...Object.fromEntries(columns?.columns.map(({ name, type }) => [`feature ${name}`, type]) ?? []),
-  };
-  return Object.fromEntries(
-    Object.entries(all).flatMap(([name, value]) => (value == null || value === "" ? [] : [[name, `${value}`]])),
-  );
+const titleOf = (part: Part, { name, job }: Run) => (part === "jobs" ? job!.run.name : name);
+
+/** A group of parameters. `absent` stands in for one that a run lacks; without it, such a parameter is left out. */
+interface Group {
+  of: (run: Run) => Record<string, string | number | null | undefined>;
+  absent?: string;
+}
+
+const optionsOf = ({ job, model }: Run) => model?.options ?? job!.run.options;
+const captioned = (entries: (readonly [string, unknown])[]) =>
+  Object.fromEntries(entries.map(([name, value]) => [optionCaption(name), rounded(`${value}`)]));
+
+const GROUPS: Group[] = [
+  {
+    absent: "not recorded",
+    of: ({ job, model, columns }) => ({
+      Data: dataName(model?.data || job?.run.data || ""),
+      "Training rows": number((model ?? job!).training_rows || null).replace("–", ""),
+      Target: columns?.targets.join(", "),
+    }),
+  },
+  {
+    absent: "none",
+    of: ({ job, plan, model }) => ({
+      Tags: job?.run.tags.join(", "),
+      Backbone: model?.backbone?.source,
+      "Validation split": (model ?? plan)?.split || "random",
+    }),
+  },
+  {
+    absent: "not used",
+    of: ({ columns }) => Object.fromEntries(columns?.columns.map(({ name, type }) => [`Feature ${name}`, type]) ?? []),
+  },
+  {
+    absent: "default",
+    of: (run) => {
+      const { label, task, preset, ...others } = optionsOf(run);
+      return {
+        Preset: presetOf({ preset }),
+        ...captioned(Object.entries(others)),
+        [optionCaption("seed")]: (run.model ?? settingsOf(run.plan)).seed,
+      };
+    },
+  },
+  {
+    // What training has chosen. A hyperparameter is known only if all members of a model share it.
+    of: ({ plan, model }) => ({
+      Members: model && membersText(model),
+      ...captioned(
+        model?.hyperparameters.map(({ name, value }) => [name, value]) ?? hyperparametersOf(settingsOf(plan)),
+      ),
+    }),
+  },
+];
+
+function parameterRows(runs: Run[]) {
+  const rows = new Map<string, string[]>();
+  for (const { of, absent } of GROUPS) {
+    const all = runs.map(of);
+    for (const name of keysOf(all)) {
+      const cells = all.map((values) => `${values[name] ?? ""}` || absent);
+      if (!rows.has(name) && cells.every((cell) => cell !== undefined)) rows.set(name, cells);
+    }
+  }
+  return [...rows].map(([name, cells]) => ({ name, cells }));
 }
 
 /** A table with one column per run. */
@@ -51,9 +92,9 @@ function SideBySide({ part, runs, noun, rows }: Props & { noun: string; rows: { 
         <thead>
           <tr>
             <th>{noun}</th>
-            {runs.map(({ name }) => (
+            {runs.map((run) => (
               <th>
-                <a href={link(part, name)}>{name}</a>
+                <a href={link(part, run.name)}>{titleOf(part, run)}</a>
               </th>
             ))}
           </tr>
@@ -86,10 +127,12 @@ function Metrics({ part, runs }: Props) {
   const rows = [
     // Scores of single classes are named "METRIC of CLASS".
     ...keysOf(all)
-      .filter((metric) => !metric.includes(" of "))
+      .filter((metric) => !metric.includes(" of ") && metric !== "error")
       .map(rowOf),
-    { name: "duration", cells: runs.map(({ job }) => duration(job?.seconds)) },
-    { name: "state", cells: runs.map(({ job }) => job?.state) },
+    {
+      name: "duration",
+      cells: runs.map(({ job }) => (job ? (job.ended ? duration(job.seconds) : job.state) : "not recorded")),
+    },
   ];
   const validationSets = new Set(runs.flatMap(({ model }) => model?.validation_rows ?? []));
   return (
@@ -103,8 +146,7 @@ function Metrics({ part, runs }: Props) {
 }
 
 function ParameterTable({ part, runs, onlyDifferences }: Props & { onlyDifferences: boolean }) {
-  const all = runs.map(parametersOf);
-  const rows = keysOf(all).map((name) => ({ name, cells: all.map((values) => values[name]) }));
+  const rows = parameterRows(runs);
   const shown = useSlice(
     rows.filter(({ cells }) => !onlyDifferences || new Set(cells).size > 1),
     50,
@@ -142,12 +184,12 @@ function curvesOf({ job, plan }: Run): Record<string, Point[]> {
   };
 }
 
-function Curves({ runs }: { runs: Run[] }) {
+function Curves({ part, runs }: Props) {
   const all = runs.map(curvesOf);
   const charts = keysOf(all).map((key) => {
     const [metric, step] = key.split(" by ");
     // Every chart lists every run, so that a run keeps its colour.
-    const series = runs.map(({ name }, n) => ({ name, points: all[n][key] ?? [] }));
+    const series = runs.map((run, n) => ({ name: titleOf(part, run), points: all[n][key] ?? [] }));
     return (
       <Chart
         key={key}
@@ -183,9 +225,9 @@ export function ComparePage({ part, ids }: { part: Part; ids: string[] }) {
       <ErrorMessage error={error} />
       {runs && (
         <>
-          <Metrics part={part} runs={runs} />
           <Parameters part={part} runs={runs} />
-          <Curves runs={runs} />
+          <Metrics part={part} runs={runs} />
+          <Curves part={part} runs={runs} />
         </>
       )}
     </>

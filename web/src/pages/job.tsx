@@ -3,6 +3,7 @@ import { useEffect, useState } from "preact/hooks";
 import { api, unwrap, jobParams, modelParams, type Api } from "../api/client";
 import { isInBucket } from "../api/files";
 import { useAction, useQuery, useMayOperate } from "../api/hooks";
+import { useNodeNames } from "../api/nodes";
 import { followJob, hasFits } from "../api/runs";
 import { loadSpecification } from "../api/specification";
 import { loadStored } from "../api/storage";
@@ -13,9 +14,12 @@ import { Chart } from "../parts/chart";
 import { JobItems, MisclassifiedImages } from "../parts/job_items";
 import { Leaderboard } from "../parts/leaderboard";
 import { LearningCurves, TrainingLog } from "../parts/learning_curves";
-import { Percentiles, Progress, rateText, timeText } from "../parts/progress";
+import { paceText, Percentiles, Progress } from "../parts/progress";
 import { PROMOTION_RULE, usePromotion } from "../parts/promotion";
 import { Quality } from "../parts/quality";
+import { ModelHeadline } from "../parts/result";
+import { RoundsAndTasks } from "../parts/rounds";
+import { RunDetails } from "../parts/run_details";
 import { Timeline } from "../parts/timeline";
 import { predictionText, TryIt } from "../parts/try_it";
 import { duration, link, number, percent, timeOfDay, words } from "../text";
@@ -93,9 +97,10 @@ function Result({ version, champion }: { version: string; champion: number }) {
   return (
     <>
       <p class="notice good">
-        The model is ready and registered as <a href={link("models", version)}>{version}</a>. Its page has diagnostic
-        plots and downloads.
+        The model is ready and registered as <a href={link("models", version)}>{version}</a>. Its page explains, tests
+        and serves it.
       </p>
+      {data && <ModelHeadline model={data} />}
       {data && <Promotion model={data} champion={champion} />}
       <ErrorMessage error={error} />
       <div class="pair">
@@ -257,6 +262,7 @@ function Output({ job }: Props) {
 }
 
 function Placement({ job }: Props) {
+  const nameOf = useNodeNames();
   const { data } = useQuery(
     () => unwrap(api.GET("/api/v1/jobs/{job_id}/explanation", jobParams(job.job_id))),
     [],
@@ -268,7 +274,7 @@ function Placement({ job }: Props) {
       rows={data?.nodes}
       empty="There are no nodes."
       columns={{
-        Node: (node) => node.node,
+        Node: (node) => nameOf(node.node),
         "#Tasks done": (node) => number(node.tasks),
         "#Share of node time": (node) => percent(node.recent_share),
         Status: (node) => node.message,
@@ -301,6 +307,7 @@ async function tail(job_id: string, before: Api["JobEvent"][] = []): Promise<Api
 }
 
 function Log({ job }: Props) {
+  const nameOf = useNodeNames();
   const { data = [] } = useQuery<Api["JobEvent"][]>((before) => tail(job.job_id, before), [], slowRefetch(job));
   return (
     <div class="tall">
@@ -311,7 +318,7 @@ function Log({ job }: Props) {
           Time: (event) => timeOfDay(event.time),
           Event: (event) => <span class={event.level}>{words(event.event)}</span>,
           "#Round": (event) => event.round,
-          Node: (event) => event.node,
+          Node: (event) => nameOf(event.node),
           Details: (event) => event.message ?? event.reason,
         }}
       />
@@ -342,14 +349,14 @@ export function JobPage({ id }: { id: string }) {
     );
   return (
     <>
-      <Title text={id}>{mayOperate && <Controls job={job} />}</Title>
-      {job.created_by && <p class="hint">Submitted by {job.created_by}</p>}
+      <Title text={job.run.name}>{mayOperate && <Controls job={job} />}</Title>
+      <RunDetails job={job} />
       <div class="row">
         <span role="status">
           <Badge word={job.state} />
         </span>
         <Progress job={job} />
-        <span class="hint">{[rateText(job), timeText(job)].filter((text) => text !== "–").join(" · ")}</span>
+        <span class="hint">{paceText(job)}</span>
       </div>
       <Warning
         text={
@@ -366,8 +373,9 @@ export function JobPage({ id }: { id: string }) {
       {job.state === "failed" && <ErrorMessage error={{ message: job.message, diagnostic: job.cause }} />}
       {job.reason === "upgraded" && <Warning text={job.message} />}
       {job.registered && <Result version={job.registered} champion={job.champion} />}
-      <Leaderboard of={job.leaderboard} />
+      <Leaderboard of={job.leaderboard ?? job.provisional_leaderboard} />
       {job.prediction ? <Output job={job} /> : job.stage === "fitting" && <Curves job={job} />}
+      {job.stage === "fitting" && <RoundsAndTasks job={job} />}
       <Timeline job={id} isLive={job.state === "running"} />
       <Collapsible title="Task placement">
         <Placement job={job} />

@@ -2,13 +2,20 @@
 import { useMemo } from "preact/hooks";
 import { api, unwrap, jobParams, type Api } from "../api/client";
 import { useQuery, useWholeList } from "../api/hooks";
+import { presetOf } from "../api/runs";
 import { Card, Table, Title, ErrorMessage } from "../parts/basics";
-import { Progress, rateText, timeText } from "../parts/progress";
+import { paceText, Progress } from "../parts/progress";
 import { RateChart } from "../parts/rate_chart";
 import { RunList, type RunSummary } from "../parts/run_list";
-import { duration, link, number } from "../text";
+import { counted, dataName, duration, link, number } from "../text";
 
-function RunningJobs({ jobs }: { jobs: string[] }) {
+function RunningJobs({ running }: { running: Api["JobSummary"][] }) {
+  const jobs = running.map((job) => job.job_id);
+  // Names need not be unique, but each line of the chart needs a name of its own.
+  const nameOf = (id: string) => {
+    const name = running.find((job) => job.job_id === id)?.run.name ?? id;
+    return running.filter(({ run }) => run.name === name).length > 1 ? `${name} (${id})` : name;
+  };
   const { data } = useQuery(
     () => Promise.all(jobs.map((job) => unwrap(api.GET("/api/v1/jobs/{job_id}/statistics", jobParams(job))))),
     jobs,
@@ -16,7 +23,7 @@ function RunningJobs({ jobs }: { jobs: string[] }) {
   );
   const all = (data ?? []).flatMap(({ job_id, tasks }) => (tasks ? [{ job_id, ...tasks }] : []));
   // Fair sharing evens out rows, whereas the number of tasks also depends on each job's batch size.
-  const rates = useMemo(() => Object.fromEntries(all.map((job) => [job.job_id, job.rows_per_second])), [data]);
+  const rates = useMemo(() => Object.fromEntries(all.map((job) => [nameOf(job.job_id), job.rows_per_second])), [data]);
   return (
     <Card title="Running jobs" hint="Query rates in rows per second over the last ten seconds, and task latency.">
       <RateChart unit="rows/s" rates={rates} />
@@ -24,7 +31,7 @@ function RunningJobs({ jobs }: { jobs: string[] }) {
         name="Throughput"
         rows={all}
         columns={{
-          Job: (job) => job.job_id,
+          Job: (job) => nameOf(job.job_id),
           "#Rows/s": (job) => number(job.rows_per_second, 3),
           "#Median": (job) => duration(job.total_seconds.p50),
           "#p95": (job) => duration(job.total_seconds.p95),
@@ -35,17 +42,39 @@ function RunningJobs({ jobs }: { jobs: string[] }) {
   );
 }
 
-const summarize = (job: Api["JobSummary"]): RunSummary => ({
+type Job = Api["JobSummary"];
+
+export const summarizeJob = (job: Job): RunSummary => ({
   id: job.job_id,
-  name: job.job_id,
+  name: job.run.name,
+  href: link("jobs", job.job_id),
   created: job.submitted,
   creator: job.created_by,
   badges: [job.state],
-  keywords: [job.created_by, job.prediction?.model ?? job.registered],
-  facets: { State: job.state ?? "", Type: job.kind },
+  tags: job.run.tags,
+  keywords: [job.job_id, job.created_by, job.prediction?.model ?? job.registered, job.run.data, job.run.note],
+  facets: {
+    State: [job.state ?? ""],
+    Type: [job.kind],
+    Data: job.run.data ? [dataName(job.run.data)] : [],
+    Preset: job.prediction ? [] : [presetOf(job.run.options)],
+    Tag: job.run.tags,
+  },
   metric: job.prediction?.accuracy != null ? { accuracy: job.prediction.accuracy } : job.metric,
   metrics: job.metrics,
 });
+
+export function dataCell({ run, training_rows, prediction }: Job) {
+  const rows = prediction?.rows ?? training_rows;
+  return (
+    <>
+      <span class="cut short">{dataName(run.data)}</span>
+      {rows > 0 && <small>{counted(rows, "row")}</small>}
+    </>
+  );
+}
+
+export const timeCell = (job: Job) => (job.ended ? duration(job.seconds) : <Progress job={job} />);
 
 export function JobsPage() {
   const { data, error } = useWholeList(
@@ -53,7 +82,7 @@ export function JobsPage() {
     (page) => page.jobs,
     { topic: "jobs" },
   );
-  const running = data?.filter((job) => job.state === "running").map((job) => job.job_id) ?? [];
+  const running = data?.filter((job) => job.state === "running") ?? [];
   return (
     <>
       <Title text="Jobs" />
@@ -63,16 +92,21 @@ export function JobsPage() {
           noun="Job"
           part="jobs"
           rows={data}
-          summarize={summarize}
+          summarize={summarizeJob}
           empty={
             <>
               No jobs yet. <a href={link("train")}>Train a model.</a>
             </>
           }
           columns={{
-            Progress: (job) => <Progress job={job} />,
-            "#Rate": rateText,
-            "#Time": timeText,
+            Data: dataCell,
+            Preset: (job) => (job.prediction ? "" : presetOf(job.run.options)),
+            Time: (job) => (
+              <>
+                {timeCell(job)}
+                {!job.ended && <small>{paceText(job)}</small>}
+              </>
+            ),
             Model: ({ prediction, registered }) => {
               const version = prediction ? `${prediction.model}@${prediction.version}` : registered;
               return version ? <a href={link("models", version)}>{version}</a> : "–";
@@ -80,7 +114,7 @@ export function JobsPage() {
           }}
         />
       </div>
-      {running.length > 0 && <RunningJobs jobs={running.slice(0, 20)} />}
+      {running.length > 0 && <RunningJobs running={running.slice(0, 20)} />}
     </>
   );
 }

@@ -1,16 +1,29 @@
 // The second step of training: review the inferred schema, adjust it and start the job.
-import { useMemo, useRef } from "preact/hooks";
+import { useMemo, useRef, useState } from "preact/hooks";
 import { api, unwrap, type Api, type Training } from "../api/client";
 import { isInBucket } from "../api/files";
 import { useAction, useQuery } from "../api/hooks";
 import { checkExtras, usePreparation } from "../api/preparations";
 import { saveStored, useStoredState } from "../api/storage";
 import { messageText } from "../messages";
-import { Bars, Card, Collapsible, Pager, Select, Table, Title, ErrorMessage, useSlice, Warning } from "../parts/basics";
+import {
+  Bars,
+  Card,
+  Collapsible,
+  Pager,
+  Select,
+  Sparkbars,
+  Table,
+  Title,
+  ErrorMessage,
+  useSlice,
+  Warning,
+} from "../parts/basics";
 import { BackboneSelect, PreparationProgress, TEXT_BACKBONE } from "../parts/pretrained";
 import { Preview } from "../parts/preview";
+import { NO_RUN_TEXT, runFields, RunFields } from "../parts/run_details";
 import { FileFormatOptions, NodeSelect, TrainingOptions } from "../parts/training_options";
-import { link, number } from "../text";
+import { link, number, rounded } from "../text";
 
 /** The options that affect how the table is read and described. */
 type ColumnOptions = Training;
@@ -20,7 +33,18 @@ const FEATURE_TYPES = ["number", "category", "date", "text"];
 const TYPE_OVERRIDES = ["number", "category", "text"] as const;
 type TypeOverride = "" | (typeof TYPE_OVERRIDES)[number];
 
-function Label({ schema }: { schema: Api["TableSchema"] }) {
+type Histograms = Api["DataDescription"]["histograms"];
+
+/** Shows the histogram of a numeric or date column, or else the counts of its most frequent values. */
+function Distribution({ column, histograms }: { column: Column; histograms: Histograms }) {
+  const counts = Object.hasOwn(histograms, column.name)
+    ? histograms[column.name]
+    : column.most_frequent.map(({ rows }) => rows);
+  const isInformative = counts.length > 0 && !["identifier", "text"].includes(column.type);
+  return isInformative ? <Sparkbars counts={counts} name={`Distribution: ${counts.join(", ")} rows`} /> : null;
+}
+
+function Label({ schema, histograms }: { schema: Api["TableSchema"]; histograms: Histograms }) {
   if (schema.labels.length > 1)
     return (
       <p>
@@ -30,9 +54,13 @@ function Label({ schema }: { schema: Api["TableSchema"] }) {
   const column = schema.columns.find((candidate) => candidate.name === schema.labels[0])!;
   if (schema.task === "regression")
     return (
-      <p>
-        Target values range from <b>{column.minimum}</b> to <b>{column.maximum}</b> in {number(schema.rows)} rows.
-      </p>
+      <div class="row">
+        <Distribution column={column} histograms={histograms} />
+        <span>
+          Target values range from <b>{rounded(column.minimum)}</b> to <b>{rounded(column.maximum)}</b> in{" "}
+          {number(schema.rows)} rows.
+        </span>
+      </div>
     );
   const mostFrequent = [...schema.classes].sort((a, b) => b.rows - a.rows).slice(0, 6);
   return (
@@ -98,9 +126,11 @@ function MoreLabels({
 
 function Columns({
   schema,
+  histograms,
   overrides,
   onChange,
 }: {
+  histograms: Histograms;
   schema: Api["TableSchema"];
   overrides: ColumnOptions;
   onChange: (overrides: ColumnOptions) => void;
@@ -155,12 +185,13 @@ function Columns({
             </label>
           ),
           Type: typeOf,
+          Distribution: (column) => <Distribution column={column} histograms={histograms} />,
           "#Missing": (column) => number(column.missing),
           "#Distinct": (column) => number(column.values),
           Values: (column) => (
             <span class="cut">
               {column.minimum
-                ? `${column.minimum} … ${column.maximum}`
+                ? `${rounded(column.minimum)} … ${rounded(column.maximum)}`
                 : column.most_frequent
                     .slice(0, 4)
                     .map(({ value }) => value)
@@ -224,14 +255,18 @@ export function TrainPage({ id }: { id: string }) {
     [overrides],
   );
   // Keep showing the last valid schema after an invalid override, so that the user can undo it.
-  const lastGood = useRef<{ schema?: Api["TableSchema"]; overrides: ColumnOptions }>({ overrides: {} });
-  if (data?.schema && !stale) lastGood.current = { schema: data.schema, overrides };
+  const lastGood = useRef<{ schema?: Api["TableSchema"]; histograms: Histograms; overrides: ColumnOptions }>({
+    histograms: {},
+    overrides: {},
+  });
+  if (data?.schema && !stale) lastGood.current = { schema: data.schema, histograms: data.histograms, overrides };
   const action = useAction();
   const preparation = usePreparation();
   const [backbone, setBackbone] = useStoredState(`backbone ${id}`, "");
   const extras = useQuery(async () => (backbone ? checkExtras() : undefined), [backbone]);
-  // A stable job ID suffix makes a second click idempotent if the first response was lost.
-  const tag = useMemo(() => Math.random().toString(36).slice(2, 8), [overrides, options, backbone]);
+  const [run, setRun] = useState(NO_RUN_TEXT);
+  // A stable key makes a second click idempotent if the first response was lost.
+  const call_id = useMemo(() => Math.random().toString(36).slice(2), [overrides, options, backbone, run]);
   if (!data)
     return (
       <>
@@ -244,7 +279,7 @@ export function TrainPage({ id }: { id: string }) {
     );
 
   const { file, model, names, error: diagnostic } = data;
-  const { schema } = lastGood.current;
+  const { schema, histograms } = lastGood.current;
   const hasClasses = schema?.task === "classification";
   const features =
     schema?.columns.filter(({ name }) => !schema.labels.includes(name) && !overrides.ignore?.includes(name)) ?? [];
@@ -255,22 +290,18 @@ export function TrainPage({ id }: { id: string }) {
     [TEXT_BACKBONE, "MiniLM (English)"],
   ];
   const train = async () => {
-    const job_id = `${
-      model
-        .normalize("NFKD")
-        .replace(/\p{M}/gu, "")
-        .match(/[a-z0-9][\w-]{0,40}/i)?.[0] ?? "job"
-    }-${tag}`;
     const training = {
       ...options,
+      ...runFields(run),
       model: options.model || model,
-      job_id,
-      call_id: job_id,
+      call_id,
       data_id: id,
       ...overrides,
     };
     if (textBackbone === TEXT_BACKBONE && !(await preparation.ensureBackbone(textBackbone))) return;
-    await unwrap(api.POST("/api/v1/jobs", { body: { ...training, backbone: textBackbone || undefined } }));
+    const { job_id } = await unwrap(
+      api.POST("/api/v1/jobs", { body: { ...training, backbone: textBackbone || undefined } }),
+    );
     saveStored(`table of ${job_id}`, id);
     location.hash = link("jobs", job_id);
   };
@@ -331,7 +362,7 @@ export function TrainPage({ id }: { id: string }) {
         {schema?.warnings.map((text) => (
           <Warning text={text} />
         ))}
-        {schema && <Label schema={schema} />}
+        {schema && <Label schema={schema} histograms={histograms} />}
         {schema && <MoreLabels schema={schema} overrides={overrides} onChange={setOverrides} />}
         <FileFormatOptions values={overrides} onChange={setOverrides} />
         <TrainingOptions
@@ -349,10 +380,13 @@ export function TrainPage({ id }: { id: string }) {
           </label>
           <NodeSelect values={options} onChange={setOptions} />
         </TrainingOptions>
+        <Collapsible plain title="Name, tags and note">
+          <RunFields value={run} onChange={setRun} />
+        </Collapsible>
       </Card>
-      <Preview of={data} />
+      {schema && <Columns schema={schema} histograms={histograms} overrides={overrides} onChange={setOverrides} />}
       {schema && <Validation schema={schema} overrides={overrides} onChange={setOverrides} />}
-      {schema && <Columns schema={schema} overrides={overrides} onChange={setOverrides} />}
+      <Preview of={data} />
     </>
   );
 }

@@ -2,11 +2,24 @@
 import { useState } from "preact/hooks";
 import { api, unwrap, type Api, type Training } from "../api/client";
 import { useAction, useQuery } from "../api/hooks";
-import { countClasses, extendImageSet, skippedFiles, storedIdxImages, type ChosenFile } from "../api/image_sets";
+import { extendImageSet, imagesByClass, skippedFiles, storedIdxImages, type ChosenFile } from "../api/image_sets";
 import { checkExtras, usePreparation } from "../api/preparations";
 import { saveStored, useStoredState } from "../api/storage";
-import { optionCaption } from "../messages";
-import { Card, ErrorMessage, FilesButton, Form, Pager, Table, Title, useSlice, Warning } from "../parts/basics";
+import { optionCaption } from "../form_text";
+import {
+  Card,
+  Collapsible,
+  ErrorMessage,
+  FilesButton,
+  Form,
+  Pager,
+  Table,
+  Title,
+  useSlice,
+  Warning,
+} from "../parts/basics";
+import { FolderSamples, IdxSamples } from "../parts/image_samples";
+import { NO_RUN_TEXT, runFields, RunFields } from "../parts/run_details";
 import { BackboneSelect, IMAGE_BACKBONE, PreparationProgress } from "../parts/pretrained";
 import { NodeSelect, TrainingOptions } from "../parts/training_options";
 import { baseName, link, number } from "../text";
@@ -84,7 +97,8 @@ export function TrainImagesPage({ id }: { id: string }) {
   const name = baseName(prefix.slice(0, -1));
   const [revision, setRevision] = useState(0);
   const { data, error } = useQuery(
-    () => Promise.all([countClasses(`${prefix}train/`), countClasses(`${prefix}validation/`), storedIdxImages(prefix)]),
+    () =>
+      Promise.all([imagesByClass(`${prefix}train/`), imagesByClass(`${prefix}validation/`), storedIdxImages(prefix)]),
     [revision],
   );
   const { data: description, error: unreadable } = useQuery(
@@ -93,8 +107,13 @@ export function TrainImagesPage({ id }: { id: string }) {
   );
   const [folders, validation, idxFiles] = data ?? [];
   const isIdx = !!idxFiles?.length;
-  const training = isIdx ? new Map(description?.schema?.classes.map(({ value, rows }) => [value, rows])) : folders;
-  const classes = useSlice([...(training?.keys() ?? [])], 20);
+  const training = new Map(
+    isIdx
+      ? description?.schema?.classes.map(({ value, rows }) => [value, rows])
+      : [...(folders ?? [])].map(([label, names]) => [label, names.length]),
+  );
+  const [run, setRun] = useState(NO_RUN_TEXT);
+  const classes = useSlice([...training.keys()], 20);
   const [chosenBackbone, setBackbone] = useStoredState<string | null>(`backbone ${id}`, null);
   // IDX files have very many tiny images, for which a pretrained backbone would take hours.
   const backbone = chosenBackbone ?? (isIdx ? SMALL_CNN : "");
@@ -115,6 +134,7 @@ export function TrainImagesPage({ id }: { id: string }) {
     if (isOnHub && mayRun && !(await preparation.ensureBackbone(source))) return;
     const body: Training & { data_id: string } = {
       ...options,
+      ...runFields(run),
       model,
       ...(backbone === SMALL_CNN ? { architecture: "cnn" } : { backbone: source, fine_tune: fineTunes || undefined }),
       data_id: isIdx ? id : `${id}train/`,
@@ -185,6 +205,9 @@ export function TrainImagesPage({ id }: { id: string }) {
           outside={["tables", "regression"]}
           onChange={setOptions}
         />
+        <Collapsible plain title="Name, tags and note">
+          <RunFields value={run} onChange={setRun} />
+        </Collapsible>
         <PreparationProgress of={preparation.running} />
         <ErrorMessage error={error ?? action.error ?? unreadable ?? missingExtra(extras.data, trainsNetwork)} />
       </Card>
@@ -204,20 +227,20 @@ export function TrainImagesPage({ id }: { id: string }) {
         {description?.schema?.warnings.map((text) => (
           <Warning text={text} />
         ))}
+        {isIdx && <IdxSamples name={idxFiles.at(-1)!} />}
         <Table
           name="Images per class"
           rows={classes.some}
           columns={{
             Class: (label) => label,
-            "#Training": (label) => number(training?.get(label)),
-            "#Validation": !isIdx && ((label) => number(validation?.get(label) ?? 0)),
+            "#Training": (label) => number(training.get(label)),
+            "#Validation": !isIdx && ((label) => number(validation?.get(label)?.length ?? 0)),
+            Examples: !isIdx && ((label) => <FolderSamples names={folders?.get(label)} />),
           }}
         />
         <Pager {...classes} />
       </Card>
-      {!isIdx && (
-        <AddImages prefix={prefix} labels={[...(training?.keys() ?? [])]} onChange={() => setRevision(revision + 1)} />
-      )}
+      {!isIdx && <AddImages prefix={prefix} labels={[...training.keys()]} onChange={() => setRevision(revision + 1)} />}
     </>
   );
 }

@@ -3,6 +3,7 @@ import type { ComponentChildren as Children } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { ChosenFile } from "../api/image_sets";
 import { messageText, type Diagnostic } from "../messages";
+import { tabLink, useRoute } from "../route";
 
 /** The page heading. It takes focus so that keyboard and screen reader navigation starts there. */
 export function Title({ text, children }: { text: string; children?: Children }) {
@@ -42,6 +43,57 @@ export function Collapsible({ title, plain, children }: { title: Children; plain
   );
 }
 
+/** Links to the tabs of a page, and shows the open one. The others make no requests. */
+export function Tabs({ of }: { of: Record<string, Children> }) {
+  const { tab } = useRoute();
+  const names = Object.keys(of).filter((name) => of[name]);
+  const open = names.find((name) => name.toLowerCase() === tab) ?? names[0];
+  return (
+    <>
+      <nav class="tabs" aria-label="Sections">
+        {names.map((name) => (
+          <a href={tabLink(name)} aria-current={name === open && "page"}>
+            {name}
+          </a>
+        ))}
+      </nav>
+      <div key={open}>{of[open]}</div>
+    </>
+  );
+}
+
+/** The few numbers that sum up a page. */
+export function Tiles({ of }: { of: ({ name: string; value: string; detail?: Children } | false)[] }) {
+  return (
+    <dl class="tiles">
+      {of.map(
+        (tile) =>
+          tile && (
+            <div>
+              <dt>{tile.name}</dt>
+              <dd>{tile.value}</dd>
+              {tile.detail && <dd class="hint">{tile.detail}</dd>}
+            </div>
+          ),
+      )}
+    </dl>
+  );
+}
+
+/** A small bar chart, such as a histogram in a table cell. */
+export function Sparkbars({ counts, name }: { counts: number[]; name: string }) {
+  const most = Math.max(...counts);
+  return (
+    <svg class="sparkbars" role="img" aria-label={name} viewBox="0 0 20 1" preserveAspectRatio="none">
+      {counts.map((count, n) => {
+        const width = Math.min(4, 20 / counts.length);
+        const height = count && Math.max(0.06, count / most);
+        return <rect x={n * width} y={1 - height} width={width - 0.15} height={height} />;
+      })}
+    </svg>
+  );
+}
+
 export const ErrorMessage = ({ error }: { error?: { message: string; diagnostic?: Diagnostic | null } }) =>
   error ? (
     <p class="notice bad" role="alert">
@@ -54,6 +106,14 @@ export const Badge = ({ word }: { word: string | null }) => (
   <span class="badge" data-word={word}>
     {word}
   </span>
+);
+
+export const Tags = ({ of }: { of: string[] }) => (
+  <>
+    {of.map((tag) => (
+      <span class="tag">{tag}</span>
+    ))}
+  </>
 );
 
 export function KeyValues({ of }: { of: Record<string, Children> }) {
@@ -134,11 +194,14 @@ export function Select<T extends string>(props: {
   bare?: boolean;
   value: string | null;
   options: readonly (T | [T, string])[];
+  /** The ID of an element that explains the choice. */
+  describedBy?: string;
   onChange: (value: T) => void;
 }) {
   const select = (
     <select
       aria-label={props.name}
+      aria-describedby={props.describedBy}
       value={props.value ?? ""}
       onChange={(event) => props.onChange(event.currentTarget.value as T)}
     >

@@ -6,6 +6,7 @@ import { number, timeOfDay } from "../text";
 
 const colour = (name: string) => () => getComputedStyle(document.documentElement).getPropertyValue(name);
 const clockTime = (seconds: number) => timeOfDay(new Date(1000 * seconds).toISOString());
+const calendarDay = (seconds: number) => new Date(1000 * seconds).toISOString().slice(0, 10);
 const WHOLE_STEPS = [1, 10, 100, 1e3, 1e4, 1e5].flatMap((power) => [power, 2 * power, 5 * power]);
 const PALETTE = ["--accent", "--orange", "--busy", "--purple", "--ink"];
 /** The number of series that can be told apart: each colour is used solid, then dashed. */
@@ -20,8 +21,11 @@ export interface Series {
 }
 
 interface Props {
-  /** "steps" draws lines over epochs or rounds, "time" over Unix seconds, and "unit" with both axes from 0 to 1. */
-  kind: "steps" | "time" | "unit" | "scatter";
+  /**
+   * "steps" draws lines over epochs or rounds, "line" over any numbers, "time" and "date" over Unix seconds, and "unit"
+   * with both axes from 0 to 1.
+   */
+  kind: "steps" | "line" | "time" | "date" | "unit" | "scatter";
   x: string;
   y: string;
   series: Series[];
@@ -49,6 +53,8 @@ const SCALES: Record<Props["kind"], uPlot.Scales> = {
   },
   unit: { x: { time: false, range: [-0.02, 1.02] }, y: { range: [-0.02, 1.02] } },
   scatter: { x: { time: false } },
+  line: { x: { time: false }, y: { range: paddedRange } },
+  date: { x: { time: false }, y: { range: paddedRange } },
 };
 
 function drawReference(chart: uPlot, ends: Point[]) {
@@ -79,6 +85,7 @@ function drawKept(chart: uPlot, { x, kept }: Props) {
 
 function optionsOf(props: Props): Omit<uPlot.Options, "width" | "height"> {
   const { kind, x, y, series, background = [], reference = [], format = number } = props;
+  const timeText = kind === "time" ? clockTime : kind === "date" ? calendarDay : undefined;
   const axis: uPlot.Axis = {
     stroke: colour("--soft"),
     grid: { stroke: colour("--line"), width: 1 },
@@ -110,14 +117,14 @@ function optionsOf(props: Props): Omit<uPlot.Options, "width" | "height"> {
         size: 24,
         space: 50,
         ...(kind === "steps" && { incrs: WHOLE_STEPS }),
-        ...(kind === "time" && { space: 100, values: (_: uPlot, all: number[]) => all.map(clockTime) }),
+        ...(timeText && { space: 100, values: (_: uPlot, all: number[]) => all.map(timeText) }),
       },
       { ...axis, label: y, size: kind === "unit" ? 34 : 60, values: (_, all) => all.map((value) => format(value)) },
     ],
     series: [
       {
-        label: " ",
-        value: (_, value) => (value == null ? "" : `at ${kind === "time" ? clockTime(value) : number(value)}`),
+        label: x,
+        value: (_, value) => (value == null ? "" : `at ${(timeText ?? number)(value)}`),
       },
       ...background.map(() => ({ class: "background", stroke: colour("--edge"), alpha: 0.4, points: { show: false } })),
       ...series.map(line),

@@ -9,7 +9,7 @@ import {
   metricName,
   metricValue,
 } from "../metrics";
-import { number, percent } from "../text";
+import { fixed, number, percent } from "../text";
 import { Card, KeyValues, Pager, Select, Table, Warning, useSlice } from "./basics";
 import { ConfusionMatrix, CurvePlots, ResidualPlot } from "./plots";
 
@@ -103,20 +103,22 @@ function Details({ of, labels }: { of: Model; labels: string[] }) {
   return (
     <Card title={of.model} hint={of.threshold != null && `With its tuned threshold of ${number(of.threshold)}.`}>
       <Table
-        name="Classes"
+        name={`Classes of ${of.model}`}
         rows={classes.some}
         columns={{
           Class: (own) => own.label,
           "#Rows": (own) => number(own.rows),
           "#Precision": (own) => percent(own.precision),
           "#Recall": (own) => percent(own.recall),
-          "#F1": (own) => own.f1.toFixed(3),
+          "#F1": (own) => fixed(own.f1, 3),
           "#False positives": !of.confusion && ((own) => number(own.false_positives)),
           "#False negatives": !of.confusion && ((own) => number(own.false_negatives)),
         }}
       />
       <Pager {...classes} of="classes" />
-      {of.confusion && <ConfusionMatrix labels={labels} counts={of.confusion.counts} />}
+      {of.confusion && (
+        <ConfusionMatrix name={`Confusion matrix of ${of.model}`} labels={labels} counts={of.confusion.counts} />
+      )}
       {of.residuals.map((own, n) => (
         <>
           <h3>Actual minus predicted {own.target}</h3>
@@ -155,7 +157,11 @@ export function EvaluationResults({ of }: Props) {
         <Table
           name="Estimates"
           rows={shownMetrics(of).map((metric) => ({ metric, models }))}
-          columns={{ Metric: ({ metric }) => metricName(metric), ...estimateColumns(models) }}
+          columns={{
+            Metric: ({ metric }) => metricName(metric),
+            ...estimateColumns(models),
+            "#Constant prediction": ({ metric }) => metricValue(metric, of.baseline[metric]),
+          }}
         />
       </Card>
       {of.groups.length > 0 && <Groups of={of} />}

@@ -1,7 +1,8 @@
 // The plots of a model's predictions. They make no requests, because the HTML report uses them too.
 import type { Api } from "../api/client";
-import { number } from "../text";
-import { Table } from "./basics";
+import { metricName } from "../metrics";
+import { fixed, number } from "../text";
+import { Bars, Card, Pager, Table, useSlice } from "./basics";
 import { Chart, type Point } from "./chart";
 
 // prettier-ignore
@@ -11,7 +12,30 @@ const DIAGONAL: [Point, Point] = [[0, 0], [1, 1]];
 const withDistinctX = (points: Api["CurvePoint"][]) =>
   points.map(({ x, y }, n): Point => [x === points[n - 1]?.x ? x + n * 1e-9 : x, y]);
 
-export function ConfusionMatrix({ labels, counts }: { labels: string[]; counts: Api["ConfusionCount"][] }) {
+export function ImportancePlot({ of, title = "Feature importance" }: { of: Api["ModelImportance"]; title?: string }) {
+  const shown = useSlice(of.columns, 10);
+  const largest = of.columns[0]?.mean || 1;
+  // All values get the decimal places that show three digits of the largest.
+  const places = Math.min(12, Math.max(0, 2 - Math.floor(Math.log10(Math.abs(largest)))));
+  return (
+    <Card
+      title={title}
+      hint={`How much the ${metricName(of.metric)} worsens when a column is shuffled (mean ± standard deviation), on ${number(of.rows)} ${of.held_out ? "validation" : "training"} rows.`}
+    >
+      <Bars
+        rows={shown.some.map(({ name, mean, sd }) => ({
+          name,
+          share: mean > 0 ? mean / largest : 0,
+          text: `${fixed(mean, places)} ± ${fixed(sd, places)}`,
+        }))}
+      />
+      <Pager {...shown} of="columns" />
+    </Card>
+  );
+}
+
+export function ConfusionMatrix(props: { name?: string; labels: string[]; counts: Api["ConfusionCount"][] }) {
+  const { name = "Confusion matrix", labels, counts } = props;
   if (labels.length > 10) {
     const worst = counts
       .filter((cell) => cell.label !== cell.predicted)
@@ -48,7 +72,7 @@ export function ConfusionMatrix({ labels, counts }: { labels: string[]; counts: 
     );
   };
   return (
-    <div class="scroll" tabIndex={0} role="group" aria-label="Confusion matrix">
+    <div class="scroll" tabIndex={0} role="group" aria-label={name}>
       <table class="matrix">
         <thead>
           <tr>

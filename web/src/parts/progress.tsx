@@ -16,15 +16,18 @@ type Job = Pick<
   | "seconds_left"
 >;
 
-export const rateText = (job: Job) =>
+const rateText = (job: Job) =>
   job.work_per_second == null ? "–" : `${number(job.work_per_second, 2)} ${job.work_unit}/s`;
 
-export const timeText = (job: Job) =>
+const timeText = (job: Job) =>
   job.seconds != null
     ? `took ${duration(job.seconds)}`
     : job.seconds_left != null
       ? `${duration(Math.max(1, Math.round(job.seconds_left)))} left`
       : "–";
+
+/** Returns a job's rate, and the time that it took or still needs, as far as they are known. */
+export const paceText = (job: Job) => [rateText(job), timeText(job)].filter((text) => text !== "–").join(" · ");
 
 /** Displays the progress that the job reports. */
 export function Progress({ job }: { job: Job }) {

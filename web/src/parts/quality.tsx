@@ -2,7 +2,7 @@
 import { api, unwrap, modelParams, type Api } from "../api/client";
 import { useQuery } from "../api/hooks";
 import { baseMetric, higherIsBetter, metricName, metricText, metricValue } from "../metrics";
-import { number, percent, sentence } from "../text";
+import { capitalized, number, percent, sentence } from "../text";
 import { Card, KeyValues, Warning } from "./basics";
 import { ConfusionMatrix, ResidualPlot } from "./plots";
 
@@ -69,12 +69,8 @@ export function Quality({ model }: Props) {
     Object.fromEntries(
       names
         .filter((name) => name in model.metrics)
-        .map((name) => [
-          metricName(name).replace(/^./, (first) => first.toUpperCase()),
-          metricValue(name, model.metrics[name]),
-        ]),
+        .map((name) => [capitalized(metricName(name)), metricValue(name, model.metrics[name])]),
     );
-  const selecting = model.metric === "error" ? "accuracy" : model.metric;
   const isWeighted = model.hyperparameters.some(({ name }) => name === "weighted");
   if (model.backbone && model.members === 0) {
     const { source, revision, input, embedding } = model.backbone;
@@ -100,18 +96,11 @@ export function Quality({ model }: Props) {
       {[model.quality_warning, ...model.warnings].map((text) => (
         <Warning text={text} />
       ))}
-      {Object.entries(measured(selecting)).map(([name, value]) => (
-        <p class="verdict">
-          {name}: <b>{value}</b>
-        </p>
-      ))}
       {accuracy != null && (
         <>
-          {selecting !== "accuracy" && (
-            <p>
-              Accuracy: <b>{percent(accuracy)}</b>
-            </p>
-          )}
+          <p>
+            Accuracy: <b>{percent(accuracy)}</b>
+          </p>
           <FineTuning model={model} />
           {!model.leaderboard && !isWeighted && !!model.confusion?.counts.length && model.labels.length > 0 && (
             <Baseline model={model} />

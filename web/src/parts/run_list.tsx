@@ -4,7 +4,7 @@ import { useMemo } from "preact/hooks";
 import { useHistoryState } from "../api/storage";
 import { higherIsBetter, isPercentage, metricName, metricText, metricValue } from "../metrics";
 import { date, link, number } from "../text";
-import { Badge, Pager, Select, Table } from "./basics";
+import { Badge, Pager, Select, Table, Tags } from "./basics";
 import { SERIES_MAX } from "./chart";
 
 const PAGE_SIZE = 20;
@@ -13,16 +13,17 @@ const PAGE_SIZE = 20;
 export interface RunSummary {
   /** A job ID or NAME@VERSION. */
   id: string;
-  /** The text and the target of the row's link. */
   name: string;
+  href: string;
   created: string | null;
   /** The user who made it; empty without authentication. */
   creator: string;
   badges: (string | null)[];
+  tags?: string[];
   /** Further texts that a search matches. */
   keywords: (string | null)[];
-  /** The row's value for each drop-down filter. */
-  facets: Record<string, string>;
+  /** The row's values for each drop-down filter. */
+  facets: Record<string, string[]>;
   /** The selection metric, if known. */
   metric: Record<string, number>;
   metrics: Record<string, number>;
@@ -59,10 +60,10 @@ function filtered<T extends RunSummary>(runs: T[], { search, facets, sort, thres
   const bound = +threshold / (isPercentage(sort) ? 100 : 1);
   const reachesBound = (value = NaN) => (higherIsBetter(sort) ? value >= bound : value <= bound);
   return runs.filter((run) => {
-    const text = [run.name, ...run.badges, ...run.keywords].join(" ").toLowerCase();
+    const text = [run.name, ...run.badges, ...(run.tags ?? []), ...run.keywords].join(" ").toLowerCase();
     return (
       terms.every((term) => text.includes(term)) &&
-      Object.entries(facets).every(([name, value]) => !value || run.facets[name] === value) &&
+      Object.entries(facets).every(([name, value]) => !value || run.facets[name].includes(value)) &&
       (!threshold || reachesBound(valueOf(run, sort)))
     );
   });
@@ -95,6 +96,10 @@ function Toolbar({
     () => distinct(runs.flatMap((run) => Object.keys({ ...run.metric, ...run.metrics }))),
     [runs],
   );
+  const choices = useMemo(
+    () => Object.keys(runs[0].facets).map((name) => [name, distinct(runs.flatMap((run) => run.facets[name]))] as const),
+    [runs],
+  );
   const { search, facets, sort, descending, threshold } = view;
   return (
     <div class="grid">
@@ -102,14 +107,17 @@ function Toolbar({
         Search
         <input type="search" value={search} onInput={(event) => onChange({ search: event.currentTarget.value })} />
       </label>
-      {Object.keys(runs[0].facets).map((name) => (
-        <Select
-          name={name}
-          value={facets[name]}
-          options={[["", "all"], ...distinct([facets[name], ...runs.map((run) => run.facets[name])]).filter(Boolean)]}
-          onChange={(value) => onChange({ facets: { ...facets, [name]: value } })}
-        />
-      ))}
+      {choices
+        .filter(([name, values]) => values.length > 0 || facets[name])
+        .map(([name, values]) => (
+          <Select
+            key={name}
+            name={name}
+            value={facets[name]}
+            options={[["", "all"], ...distinct([facets[name], ...values]).filter(Boolean)]}
+            onChange={(value) => onChange({ facets: { ...facets, [name]: value } })}
+          />
+        ))}
       <Select
         name="Sort by"
         value={sort}
@@ -140,6 +148,22 @@ function Toolbar({
           />
         </label>
       )}
+    </div>
+  );
+}
+
+export function RunName({ of: { name, href, created, creator, badges, tags = [] } }: { of: RunSummary }) {
+  return (
+    <div class="run">
+      <a href={href}>{name}</a>
+      {badges.map((word) => (
+        <Badge word={word} />
+      ))}
+      <Tags of={tags} />
+      <small>
+        {date(created)}
+        {creator && ` by ${creator}`}
+      </small>
     </div>
   );
 }
@@ -176,8 +200,8 @@ export function RunList<Row>({ noun, part, rows, summarize, columns, empty }: Pr
   const page = Math.min(view.page, lastPage);
   const shown = matches.slice(page * PAGE_SIZE, (page + 1) * PAGE_SIZE);
   const select = (selected: string[]) => setView({ ...view, selected });
-  const nameCell = ({ id, name, created, creator, badges }: RunSummary) => (
-    <div class="tick run">
+  const nameCell = (run: RunSummary, { id, name } = run) => (
+    <div class="tick">
       <input
         type="checkbox"
         aria-label={`Select ${name}`}
@@ -185,16 +209,7 @@ export function RunList<Row>({ noun, part, rows, summarize, columns, empty }: Pr
         disabled={selected.length >= SERIES_MAX && !selected.includes(id)}
         onChange={() => select(selected.includes(id) ? selected.filter((other) => other !== id) : [...selected, id])}
       />
-      <div>
-        <a href={link(part, name)}>{name}</a>
-        {badges.map((word) => (
-          <Badge word={word} />
-        ))}
-        <small>
-          {date(created)}
-          {creator && ` by ${creator}`}
-        </small>
-      </div>
+      <RunName of={run} />
     </div>
   );
   return (
@@ -217,7 +232,7 @@ export function RunList<Row>({ noun, part, rows, summarize, columns, empty }: Pr
         empty="Nothing matches the search and filters."
         columns={{
           [noun]: (_, n) => nameCell(shown[n]),
-          [`#${isMetric(sort) ? metricName(sort) : "Metric"}`]: (_, n) =>
+          [`#${isMetric(sort) ? metricName(sort) : "Score"}`]: (_, n) =>
             isMetric(sort) ? metricValue(sort, valueOf(shown[n], sort)) : metricText(shown[n].metric),
           ...columns,
         }}

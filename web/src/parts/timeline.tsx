@@ -2,6 +2,7 @@
 import { useState } from "preact/hooks";
 import { api, unwrap, type Api } from "../api/client";
 import { useQuery } from "../api/hooks";
+import { useNodeNames } from "../api/nodes";
 import { duration, words } from "../text";
 import { Card, Select, ErrorMessage } from "./basics";
 
@@ -97,6 +98,7 @@ function lastBurst(spans: Span[]) {
 /** Shows the task attempts of `job`, or of all jobs if it is omitted. */
 export function Timeline({ job, isLive }: { job?: string; isLive: boolean }) {
   const [limit, setLimit] = useState("100");
+  const nameOf = useNodeNames();
   const { data, error } = useQuery(
     () => unwrap(api.GET("/api/v1/timeline", { params: { query: { job_id: job, limit: +limit } } })),
     [job, limit],
@@ -119,7 +121,12 @@ export function Timeline({ job, isLive }: { job?: string; isLive: boolean }) {
         <>
           <div class="timeline">
             {[...new Set(spans.map((span) => span.node))].sort().map((node) => (
-              <NodeLanes node={node} spans={spans.filter((span) => span.node === node)} from={from} length={length} />
+              <NodeLanes
+                node={nameOf(node)!}
+                spans={spans.filter((span) => span.node === node)}
+                from={from}
+                length={length}
+              />
             ))}
             <span />
             <div class="axis">

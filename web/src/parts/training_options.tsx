@@ -1,8 +1,9 @@
 // The form for the training options. Its fields come from the coordinator's OpenAPI document.
 import type { ComponentChildren } from "preact";
-import { api, unwrap, type Training } from "../api/client";
-import { useQuery, useWholeList } from "../api/hooks";
-import { optionCaption } from "../messages";
+import type { Training } from "../api/client";
+import { useQuery } from "../api/hooks";
+import { useNodes } from "../api/nodes";
+import { optionCaption, optionHint } from "../form_text";
 import { CLASSIFICATION_METRICS, metricName, REGRESSION_METRICS } from "../metrics";
 import { Collapsible, ErrorMessage, Select } from "./basics";
 
@@ -10,7 +11,6 @@ import { Collapsible, ErrorMessage, Select } from "./basics";
 interface Option {
   name: keyof Training;
   type: string | string[];
-  description: string;
   enum?: string[];
   examples?: string[];
   "x-group"?: string;
@@ -29,6 +29,7 @@ interface FormProps {
 }
 
 const FILE_FORMAT = "File format";
+const ANSWERS: Record<string, string> = { true: "yes", false: "no" };
 const IMAGE_NETWORKS = "fine-tuning and CNNs";
 
 async function fetchOptions(): Promise<Option[]> {
@@ -55,16 +56,23 @@ function Field({ option, values, outside = [], trainsNetwork, onChange }: FormPr
   const otherMetrics = outside.includes("classification") ? ["error", ...CLASSIFICATION_METRICS] : REGRESSION_METRICS;
   const choices = (type === "boolean" ? ["true", "false"] : option.enum)
     ?.filter((choice) => choice !== "auto" && (name !== "metric" || choice === value || !otherMetrics.includes(choice)))
-    .map((choice): [string, string] => [choice, name === "metric" ? metricName(choice) : choice]);
+    .map((choice): [string, string] => [choice, name === "metric" ? metricName(choice) : (ANSWERS[choice] ?? choice)]);
   return (
     <div>
       {choices ? (
-        <Select name={optionCaption(name)} value={value} options={[["", "auto"], ...choices]} onChange={set} />
+        <Select
+          name={optionCaption(name)}
+          describedBy={`${name}-hint`}
+          value={value}
+          options={[["", "auto"], ...choices]}
+          onChange={set}
+        />
       ) : (
         <label>
           {optionCaption(name)}
           <input
             placeholder="auto"
+            aria-describedby={`${name}-hint`}
             list={`${name}-examples`}
             defaultValue={value}
             onInput={(event) => isLive && set(event.currentTarget.value)}
@@ -77,7 +85,9 @@ function Field({ option, values, outside = [], trainsNetwork, onChange }: FormPr
           <option value={example} />
         ))}
       </datalist>
-      <p class="hint">{option.description}</p>
+      <p class="hint" id={`${name}-hint`}>
+        {optionHint(name)}
+      </p>
     </div>
   );
 }
@@ -107,11 +117,7 @@ export const FileFormatOptions = (form: FormProps) => (
 
 /** Restricts the job to one node. */
 export function NodeSelect({ values, onChange }: FormProps) {
-  const { data = [] } = useWholeList(
-    (query) => unwrap(api.GET("/api/v1/nodes", { params: { query } })),
-    (page) => page.nodes,
-    { topic: "nodes" },
-  );
+  const { data = [] } = useNodes();
   const chosen = values.nodes?.[0] ?? "";
   const options = data.map(({ node, name }): [string, string] => [node, name ? `${name} (${node})` : node]);
   // A remembered node may have left the cluster.
@@ -133,10 +139,7 @@ export function TrainingOptions({
   ...form
 }: FormProps & { children?: ComponentChildren; without?: readonly string[] }) {
   const isListed = (option: Option) =>
-    ![undefined, FILE_FORMAT].includes(option["x-group"]) &&
-    !["label", "task", "ignore", "as", "group", "time", "backbone", "architecture", "fine_tune", ...without].includes(
-      option.name,
-    );
+    option["x-group"] !== FILE_FORMAT && !!optionHint(option.name) && !without.includes(option.name);
   // Options are remembered per table, so the closed section must reveal that some are set.
   const count = Object.entries(form.values).filter(([name, value]) => value && !without.includes(name)).length;
   return (
