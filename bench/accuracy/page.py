@@ -15,21 +15,21 @@ LADDER = {"fast": "gradmill --preset fast", "default": "gradmill", "accurate": "
 # The systems in the summary and the plot.
 COMPARED = {**LADDER, "h2o": "H2O-3 AutoML (one minute)", "autogluon": "AutoGluon", "catboost-defaults": "CatBoost (defaults)",
             "catboost": "CatBoost", "xgboost": "XGBoost", "lightgbm": "LightGBM",
-            "recorded-autogluon": "AutoGluon (recorded)", "recorded-catboost": "CatBoost (defaults, recorded)",
-            "tabarena-autogluon": "AutoGluon \"best\" (TabArena's record)",
-            "tabarena-realmlp": "RealMLP, tuned ensemble (TabArena's record)", "tabarena-tabm": "TabM (TabArena's record)",
-            "tabarena-catboost": "CatBoost, bagged (TabArena's record)"}
+            "recorded-autogluon": "AutoGluon †", "recorded-catboost": "CatBoost (defaults) †",
+            "tabarena-autogluon": "AutoGluon \"best\" (TabArena) †",
+            "tabarena-realmlp": "RealMLP, tuned ensemble (TabArena) †", "tabarena-tabm": "TabM (TabArena) †",
+            "tabarena-catboost": "CatBoost, bagged (TabArena) †"}
 NAMES = {**COMPARED, "mlp": "gradmill --learners mlp", "baseline-default": "Baseline gradmill",
-         "baseline-fast": "Baseline gradmill --preset fast", "recorded-0.2": "gradmill 0.2 (recorded)",
+         "baseline-fast": "Baseline gradmill --preset fast", "recorded-0.2": "gradmill 0.2 †",
          "tfidf-words": "TF-IDF (words)", "tfidf-ngrams": "TF-IDF (words and characters)"}
-BASELINES = {**NAMES, "reference": "XGBoost (recorded)"}
+BASELINES = {**NAMES, "reference": "XGBoost †"}
 # A recorded system is omitted from a comparison if the measured system covers its tables.
 MEASURED = {"recorded-autogluon": "autogluon", "recorded-catboost": "catboost-defaults"}
 SUITES = {"large": "Large tables", "balanced": "Balanced accuracy (higher is better)",
           "text": "Text", "small": "Small tables"}
 DEVELOPMENT = {"real": "used to develop every version since 0.2", "arena": "used to develop every version since 0.3",
                "tabarena": "used to develop version 0.4"}
-RECORDS = "Recorded losses were measured on other machines, and come with the data, without CPU times."
+RECORDS = "† Measured on another machine, so there is no CPU time to compare."
 # System and baseline.
 PAIRS = [
     ("default", "autogluon"),
@@ -102,16 +102,16 @@ def _comparisons(rows: pd.DataFrame) -> dict[str, pd.Series]:
     return {system: loss for system, loss in losses.items() if not loss.empty}
 
 
-def _summary(results: pd.DataFrame) -> str:
+def _summary(results: pd.DataFrame, by_collection: bool = True) -> str:
     results = results.assign(table=results.collection + "/" + results.table)  # Names are unique only in a collection.
-    mixed, collections = results[results.suite == "mixed"], _collections(results)
+    mixed, collections = results[results.suite == "mixed"], _collections(results) if by_collection else {}
     table = markdown(
         ["Relative to gradmill's default", "Test loss", *(f"On {name}" for name in collections), "CPU time",
          "The default wins"],
         ([NAMES[system], _mean(loss), *(_mean(loss[loss.index.isin(rows.table)]) for rows in collections.values()),
           _mean(_ratios(mixed, system, "default", "cpu_seconds")), f"{(loss > 1).sum()} of {len(loss)}"]
          for system, loss in _comparisons(mixed).items() if system != "default"))
-    return "\n".join([table, "", *(f"- {_caption(*item)}." for item in collections.items()), f"- {RECORDS}"])
+    return "\n\n".join([table, *(f"{_caption(*item)}." for item in collections.items()), RECORDS])
 
 
 def _details(rows: pd.DataFrame) -> str:
@@ -182,7 +182,7 @@ def plot(results: pd.DataFrame, path: Path) -> None:
         axes.set_title(textwrap.fill(_caption(collection, rows), 45), fontsize=10)
     panels[0].set_ylabel("test loss relative to gradmill's default")
     legend = {label: handle for axes in panels for handle, label in zip(*axes.get_legend_handles_labels())}
-    panels[-1].legend(legend.values(), legend.keys(), title="geometric means over the tables\ndashed: records from other machines",
+    panels[-1].legend(legend.values(), legend.keys(), title="geometric means over the tables\n† measured on another machine",
                       loc="upper left", bbox_to_anchor=(1, 1), frameon=False)
     save(figure, path)
 
@@ -190,4 +190,4 @@ def plot(results: pd.DataFrame, path: Path) -> None:
 def update_readme(results: pd.DataFrame, path: Path) -> None:
     """Replaces the text between the README's two `table results` comments."""
     path.write_text(re.sub(r"(?s)(?<=<!-- table results -->).*(?=<!-- end of table results -->)",
-                           lambda _: f"\n\n{_summary(results)}\n\n", path.read_text()))
+                           lambda _: f"\n\n{_summary(results, by_collection=False)}\n\n", path.read_text()))

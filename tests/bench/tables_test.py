@@ -33,10 +33,10 @@ class TablesTest(unittest.TestCase):
     def test_a_measurement_replaces_the_recorded_loss_in_the_summary(self):
         rows = [TABLE.result("default", 1, loss=2, cpu_seconds=1, version="1"),
                 TABLE.result("recorded-autogluon", 1, loss=3)]
-        self.assertIn("| AutoGluon (recorded) | 1.500 | 1.500 |  | 1 of 1 |", page.report(pd.DataFrame(rows)))
+        self.assertIn("| AutoGluon † | 1.500 | 1.500 |  | 1 of 1 |", page.report(pd.DataFrame(rows)))
         report = page.report(pd.DataFrame([*rows, TABLE.result("autogluon", 1, loss=1, cpu_seconds=8)]))
         self.assertIn("| AutoGluon | 0.500 | 0.500 | 8.000 | 0 of 1 |", report)
-        self.assertNotIn("\n| AutoGluon (recorded)", report)
+        self.assertNotIn("\n| AutoGluon †", report)
 
     def test_tasks_of_tabarena_have_its_metric_and_records_and_may_share_a_name_with_other_tables(self):
         with tempfile.TemporaryDirectory() as scratch:
@@ -48,7 +48,7 @@ class TablesTest(unittest.TestCase):
         report = page.report(pd.DataFrame([TABLE.result("default", 1, loss=2, cpu_seconds=1, version="1"),
                                            task.result("default", 1, loss=0.2, cpu_seconds=1),
                                            task.result("tabarena-catboost", 1, loss=0.3)]))
-        self.assertIn("| CatBoost, bagged (TabArena's record) | 1.500 |  | 1.500 |  | 1 of 1 |", report)
+        self.assertIn("| CatBoost, bagged (TabArena) † | 1.500 |  | 1.500 |  | 1 of 1 |", report)
 
 
 if __name__ == "__main__":
