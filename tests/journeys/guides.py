@@ -77,33 +77,34 @@ X = frame.select_dtypes("number").apply(lambda column: (column - column.mean()) 
 def readme_tables(user, page):
     """Follows the README's examples on tables, from `gradmill train` to the Python package."""
     inputs.write_customers(user.files, churn="Churn", test="Churn", new=None)
-    inputs.customers(label="late").to_parquet(user.files / "orders.parquet")
-    inputs.customers(5, label=None).to_excel(user.files / "new-orders.xlsx", sheet_name="March", index=False)
     page.follow(until="AutoClassifier()")
     assert (pd.read_csv(user.files / "predictions.csv").Churn == inputs.customers(seed=2).Churn).mean() > 0.75
-    assert len(pd.read_parquet(user.files / "predictions.parquet")) == 5
     assert "log_loss" in (user.files / "report.html").read_text()
     onnx.checker.check_model(user.files / "churn.onnx")
     define_frame(user)
     page.follow(until="flowers/train")
-    user.python("assert model.score(frame, labels) > 0.95")
+    user.python("""
+import json, urllib.request
+assert model.score(frame, labels) > 0.95
+request = urllib.request.Request(server.url + "/predict", frame[:1].to_json(orient="records").encode(), {"Content-Type": "application/json"})
+assert json.load(urllib.request.urlopen(request))["predictions"][0]["label"] == labels[0]
+server.stop()
+""")
     user.stop_servers()
 
 
 @guide("README.md")
 def readme(user, page):
-    page.follow(until="churn.csv")
+    assert "a constant prediction scores" in page.follow(until="compute_node 9001")
+    assert "final validation error: 0.364000" in page.follow(until="churn.csv")
+    user.stop_servers()
+    user.run("PATH=${PATH#*:}")  # The rest of the page uses the installed programs, not the build tree.
     readme_tables(user, page)
     inputs.write_flowers(user.files)
     inputs.tickets().to_csv(user.files / "tickets.csv", index=False)
     assert "dahlia" in page.follow(until="gradmill up")
     use_printed_tokens(user, page)
-    page.follow(until="compute_node 9001")
-    user.stop_servers()
-    assert "final validation error: 0.364000" in page.follow(until="clicks.csv")
-    user.stop_servers()
     inputs.write_customers(user.files, clicks="clicked")
-    user.run("gradmill up --host box1")
     page.follow()
     user.run("gradmill file get scores.parquet scores.parquet")
     assert len(pd.read_parquet(user.files / "scores.parquet")) == 400
