@@ -21,8 +21,8 @@ struct RunInfo {
   std::string data{};  ///< The training data as the user knows it; empty for data in memory.
   RunOptionValues options{};
 
-  /// Sets `data` and `options`, shortened to their limits. Of a local path or a web address, only
-  /// the last part is kept, because the rest may be private and means nothing on other machines.
+  /// Sets `data` and `options`, shortened to their limits. Keeps only the base name of a local
+  /// path or a web address, because the rest may be private and means nothing on other machines.
   void record_training(std::string_view path, const RunOptionValues& values);
 
   friend bool operator==(const RunInfo&, const RunInfo&) = default;
