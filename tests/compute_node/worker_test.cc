@@ -190,6 +190,18 @@ TEST_F(WorkerTest, LeavingCancelsLongAttemptsAndAcceptsNoMore) {
   EXPECT_EQ(run(request(2)).state, TaskState::kBusy);
 }
 
+TEST_F(WorkerTest, LeavingWaitsUntilTheCoordinatorHasAcknowledgedIt) {
+  Worker& worker = start();
+  ASSERT_FALSE(worker.heartbeat(kFence).leaving);
+  const auto left = std::async(std::launch::async, [&] { worker.leave(2 * kPatience); });
+  while (!worker.heartbeat(kFence).leaving) {
+    std::this_thread::yield();
+  }
+  EXPECT_EQ(left.wait_for(std::chrono::milliseconds(100)), std::future_status::timeout);
+  EXPECT_TRUE(worker.heartbeat(kFence).leaving);
+  EXPECT_EQ(left.wait_for(kPatience), std::future_status::ready);
+}
+
 /// Holds each attempt at its start until the test releases `gate_`.
 class GatedWorkerTest : public WorkerTest {
  protected:
@@ -213,6 +225,7 @@ class GatedWorkerTest : public WorkerTest {
     while (!worker_->heartbeat(kFence).leaving) {
       std::this_thread::yield();
     }
+    static_cast<void>(worker_->heartbeat(kFence));
     gate_.release();
     EXPECT_TRUE(worker_->drain(kPatience));
     EXPECT_EQ(left.wait_for(seconds(0)), std::future_status::timeout) << "the result is unfetched";

@@ -149,7 +149,7 @@ NodeHello Worker::hello() const {
 Heartbeat Worker::heartbeat(const Fence& fence) {
   const Lock lock = enter(fence);
   if (leaving_) {
-    leaving_reported_ = true;
+    ++leaving_heartbeats_;
     changed_.notify_all();
   }
   Heartbeat beat = {.hello = hello(), .leaving = leaving_, .usage = meter_.usage()};
@@ -164,7 +164,7 @@ Worker::Lock Worker::enter(const Fence& fence) {
   Lock lock(mutex_);
   if (fence_.admit(fence, options_.now())) {
     forget_if([](const Attempt&) { return true; });
-    leaving_reported_ = false;
+    leaving_heartbeats_ = 0;
   }
   return lock;
 }
@@ -366,15 +366,17 @@ void Worker::leave(Duration grace) {
   if (!fence_.is_active(options_.now())) {
     grace = {};  // No coordinator is there to wait for.
   }
-  changed_.wait_for(lock, grace, [this] {
-    return leaving_reported_ && std::ranges::all_of(attempts_, [](const auto& entry) {
+  // The second heartbeat acknowledges the response to the first. Until then, the coordinator may
+  // take a closed connection for a failure.
+  const auto is_acknowledged = [this] { return leaving_heartbeats_ >= 2; };
+  changed_.wait_for(lock, grace, [&] {
+    return is_acknowledged() && std::ranges::all_of(attempts_, [](const auto& entry) {
              return entry.second->is_delivered;
            });
   });
   forget_if([](const Attempt& attempt) { return attempt.is_running(); });
   // A cancelled attempt makes the coordinator send a heartbeat at once.
-  changed_.wait_for(
-      lock, std::min<Duration>(grace, kLastHeartbeatWait), [this] { return leaving_reported_; });
+  changed_.wait_for(lock, std::min<Duration>(grace, kLastHeartbeatWait), is_acknowledged);
 }
 
 bool Worker::drain(Duration wait) {

@@ -145,7 +145,7 @@ class Worker {
   std::deque<AttemptPtr> queue_;
   std::uint32_t busy_slots_ = 0;  // Includes cancelled attempts that have yet to stop.
   bool leaving_ = false;
-  bool leaving_reported_ = false;
+  std::uint32_t leaving_heartbeats_ = 0;  // Those answered since leave(), under the current fence.
   bool stopping_ = false;
 };
 

@@ -145,6 +145,10 @@ bool NodeSession::send_heartbeat() {
       start_incarnation(beat.hello);
     }
     events_.heartbeat(node_, beat);
+    if (!std::exchange(is_leaving_, beat.leaving) && beat.leaving) {
+      const std::lock_guard lock(mutex_);
+      probe_now_ = true;  // The node waits for the next heartbeat as an acknowledgement.
+    }
     return true;
   } catch (const ConnectionRefused& refused) {
     events_.node_gone(node_, refused.what());

@@ -94,6 +94,7 @@ class NodeSession {
 
   // Used only by the heartbeat thread.
   std::string incarnation_;
+  bool is_leaving_ = false;
   TimePoint window_start_ = TimePoint::clock::now();
   std::uint64_t bytes_at_window_start_ = 0;
 

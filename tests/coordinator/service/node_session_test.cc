@@ -27,7 +27,11 @@ using std::chrono::seconds;
 /// A node that hangs or refuses every attempt, and a recorder of its session's events.
 class Scene final : public NodeEvents {
  public:
-  void heartbeat(NodeId /*node*/, const Heartbeat& /*beat*/) override { note(serves_, true); }
+  void heartbeat(NodeId /*node*/, const Heartbeat& /*beat*/) override {
+    const std::lock_guard lock(mutex_);
+    ++heartbeats_;
+    changed_.notify_all();
+  }
   void heartbeat_missed(NodeId /*node*/, const std::string& why) override { ADD_FAILURE() << why; }
   void node_gone(NodeId /*node*/, const std::string& why) override { ADD_FAILURE() << why; }
   void found_no_node(NodeId /*node*/, const std::string& what) override { ADD_FAILURE() << what; }
@@ -62,12 +66,13 @@ class Scene final : public NodeEvents {
     return cancelled_;
   }
   std::atomic<std::uint32_t> slots = 1;
+  std::atomic<bool> leaving = false;
   std::atomic<int> outages = 0;  ///< Each breaks all existing connections.
 
   void be_silent(bool silent) { note(silent_, silent); }
 
-  [[nodiscard]] bool serves() {
-    return wait([this] { return serves_; });
+  [[nodiscard]] bool has_heartbeats(int heartbeats) {
+    return wait([&] { return heartbeats_ >= heartbeats; });
   }
   [[nodiscard]] bool has_calls(int calls) {
     return wait([&] { return calls_ == calls; });
@@ -105,7 +110,7 @@ class Scene final : public NodeEvents {
 
   std::mutex mutex_;
   std::condition_variable changed_;
-  bool serves_ = false;
+  int heartbeats_ = 0;
   bool silent_ = false;
   int calls_ = 0;
   std::deque<std::pair<TaskId, AttemptOutcome>> ended_;
@@ -116,7 +121,8 @@ class SceneLink final : public NullLink {
  public:
   explicit SceneLink(Scene& scene) : scene_(scene) {}
   Heartbeat heartbeat() override {
-    return {.hello = {.incarnation = "x", .kernel_id = "y", .slots = scene_.slots}};
+    return {.hello = {.incarnation = "x", .kernel_id = "y", .slots = scene_.slots},
+            .leaving = scene_.leaving};
   }
   TaskResponse run_task(const TaskRequest& request, milliseconds /*wait*/) override {
     scene_.call(interrupted_);
@@ -140,7 +146,7 @@ class NodeSessionTest : public testing::Test {
  protected:
   void SetUp() override {
     session_.start();
-    ASSERT_TRUE(scene_.serves());
+    ASSERT_TRUE(scene_.has_heartbeats(1));
   }
   TaskId start_attempt(std::uint64_t number, std::uint32_t shard = 0) {
     TaskId id = {"job", 1, shard, number};
@@ -156,6 +162,15 @@ class NodeSessionTest : public testing::Test {
       [this](const Address& /*address*/) { return std::make_unique<SceneLink>(scene_); },
       scene_};
 };
+
+class NodeSessionOfLeavingNode : public NodeSessionTest {
+ protected:
+  NodeSessionOfLeavingNode() { scene_.leaving = true; }
+};
+
+TEST_F(NodeSessionOfLeavingNode, AcknowledgesItWithoutWaitingForTheInterval) {
+  EXPECT_TRUE(scene_.has_heartbeats(2));
+}
 
 class NodeSessionOfSlots : public NodeSessionTest {
  protected:
