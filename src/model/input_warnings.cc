@@ -8,7 +8,6 @@
 #include "base/formats/text.h"
 #include "base/number_text.h"
 #include "model/monitoring/drift.h"
-#include "model/monitoring/input_counts.h"
 #include "model/signature.h"
 #include "table/cell_text.h"
 #include "table/date_text.h"
@@ -291,7 +290,8 @@ std::optional<Diagnostic> date_order_warning(const table::Column& column,
 }
 
 Diagnostics Signature::input_warnings(const table::CellRows& rows,
-                                      std::span<const std::uint32_t> skipped) const {
+                                      std::span<const std::uint32_t> skipped,
+                                      const InputCounts& counts) const {
   const std::vector<table::EncodedColumn>& columns = encoder.columns();
   Diagnostics warnings;
   std::vector<const table::Cell*> row_starts;
@@ -309,8 +309,7 @@ Diagnostics Signature::input_warnings(const table::CellRows& rows,
     }
   }
   if (row_starts.size() >= kDriftRowsMin) {
-    const RecordRows records = {&rows, rows.cells.size() / columns.size(), skipped};
-    add_drift_warnings(training, count_inputs(*this, records), "", warnings);
+    add_drift_warnings(training, counts, "", warnings);
   }
   return warnings;
 }

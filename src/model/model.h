@@ -31,6 +31,7 @@ struct RecordRows {
   /// The rows that hold placeholders for invalid input, sorted. Each gets a per-row error.
   std::span<const std::uint32_t> incomplete{};
   std::span<const std::string> texts{};  ///< [rows, the signature's text columns].
+  const InputCounts* counts = nullptr;   ///< Their count_inputs(), if that is known already.
 };
 
 /// A non-owning batch of inputs, with one alternative per input format. RawRows are encoded

@@ -79,9 +79,11 @@ struct Signature {
                             Rows* incomplete = nullptr) const;
 
   /// Returns the warnings of prepare_table() and those about drift, for rows that are not in a
-  /// table. `skipped` lists the rows with placeholders, in ascending order.
+  /// table. `skipped` lists the rows with placeholders, in ascending order. `counts` is the
+  /// rows' count_inputs().
   [[nodiscard]] Diagnostics input_warnings(const table::CellRows& rows,
-                                           std::span<const std::uint32_t> skipped) const;
+                                           std::span<const std::uint32_t> skipped,
+                                           const InputCounts& counts) const;
 
   /// Throws Error(kInvalidInput) if `rows` encoded rows would occupy more than `bytes_max` bytes.
   void check_encoded_size(std::size_t rows, std::uint64_t bytes_max) const;

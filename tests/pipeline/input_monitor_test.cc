@@ -159,7 +159,10 @@ TEST_F(InputMonitoring, ARequestIsWarnedOfOneMissingValueOrTenShiftedValues) {
       }
     }
     Strings found;
-    for (const Diagnostic& warning : signature_.input_warnings(request, {})) {
+    const InputCounts counts = model::count_inputs(
+        signature_,
+        model::RecordRows{&request, request.cells.size() / signature_.encoder.columns().size()});
+    for (const Diagnostic& warning : signature_.input_warnings(request, {}, counts)) {
       if (warning.column == "mass") {
         found.push_back(warning.code);
       }

@@ -118,31 +118,48 @@ std::size_t kind_of_value(table::Cell cell,
   return InputCounts::kFirstBin;
 }
 
-void count_predictions(const ColumnProfile& usual,
-                       const PredictionsView& predictions,
-                       InputCounts::Column& counts) {
+std::vector<std::uint32_t> count_predictions(const ColumnProfile& usual,
+                                             const PredictionsView& predictions,
+                                             InputCounts::Column& counts) {
   // Reads the arrays directly, because the view's accessors are too slow for large requests.
   const std::size_t stride = predictions.layout.value_bytes();
-  for (std::size_t row = 0, rows = predictions.rows(); row < rows; ++row) {
-    if (predictions.layout.target_count > 0) {
+  const std::size_t rows = predictions.rows();
+  if (predictions.layout.target_count > 0) {
+    for (std::size_t row = 0; row < rows; ++row) {
       double value = 0;
       std::memcpy(&value, &predictions.values[row * stride], sizeof value);
       counts[usual.kind_of_number(value)] += std::isnan(value) ? 0U : 1U;  // NaN marks an error.
-    } else if (!predictions.classes.empty()) {
-      float probability = 0;
-      std::uint16_t index = 0;
-      std::memcpy(&probability, &predictions.values[row * stride], sizeof probability);
-      std::memcpy(&index, &predictions.classes[row * sizeof index], sizeof index);
-      counts[usual.kind_of_category(index)] += std::isnan(probability) ? 0U : 1U;
+    }
+    return {};
+  }
+  std::vector<std::uint32_t> classes;
+  for (std::size_t row = 0; row < rows && !predictions.classes.empty(); ++row) {
+    float probability = 0;
+    std::uint16_t index = 0;
+    std::memcpy(&probability, &predictions.values[row * stride], sizeof probability);
+    std::memcpy(&index, &predictions.classes[row * sizeof index], sizeof index);
+    if (!std::isnan(probability)) {
+      if (index >= classes.size()) [[unlikely]] {
+        classes.resize(index + 1U);
+      }
+      ++classes[index];
     }
   }
+  for (std::size_t index = 0; index < classes.size(); ++index) {
+    if (classes[index] > 0) {
+      counts[usual.kind_of_category(index)] += classes[index];
+    }
+  }
+  return classes;
 }
 
 InputCounts count_inputs(const Signature& signature, const Batch& batch) {
   return std::visit(
       Overload{[](const RawRows& /*rows*/) { return InputCounts(); },
                [&](const TableRows& rows) { return count_table_rows(signature, rows); },
-               [&](const RecordRows& rows) { return count_records(signature, rows); }},
+               [&](const RecordRows& rows) {
+                 return rows.counts != nullptr ? *rows.counts : count_records(signature, rows);
+               }},
       batch);
 }
 

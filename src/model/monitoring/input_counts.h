@@ -13,10 +13,10 @@ namespace gradmill::model {
                                         const ColumnProfile& usual);
 
 /// Adds the predictions, except errors, to a histogram with the bins of
-/// TrainingProfile::prediction.
-void count_predictions(const ColumnProfile& usual,
-                       const PredictionsView& predictions,
-                       InputCounts::Column& counts);
+/// TrainingProfile::prediction. Returns the rows of each class, up to the last that was predicted.
+std::vector<std::uint32_t> count_predictions(const ColumnProfile& usual,
+                                             const PredictionsView& predictions,
+                                             InputCounts::Column& counts);
 
 /// Counts the values of a batch, except those of incomplete rows. Returns no rows for RawRows,
 /// because encoding hides what is missing or unknown, and for a table that lacks a column.

@@ -1,8 +1,6 @@
 #include "model/monitoring/input_monitor.h"
 
 #include <algorithm>
-#include <cmath>
-#include <cstring>
 #include <utility>
 
 #include "model/monitoring/drift.h"
@@ -47,30 +45,15 @@ void InputMonitor::add(const InputCounts& inputs, const PredictionsView& predict
   if (inputs.columns.size() == training_.columns.size()) {
     add_counts(current.inputs, inputs);
   }
-  count_predictions(training_.prediction, predictions, current.predictions);
-  if (predictions.classes.empty() || classes_.empty()) {
+  const auto classes = count_predictions(training_.prediction, predictions, current.predictions);
+  if (classes.empty() || classes_.empty()) {
     count_targets(predictions);
-  } else {
-    count_classes(predictions);
+    return;
   }
-}
-
-void InputMonitor::count_classes(const PredictionsView& predictions) {
-  // Reads the arrays directly, because the view's accessors are too slow for large requests.
-  const std::size_t stride = predictions.layout.value_bytes();
-  const std::size_t last = classes_.size() - 1;
-  std::uint64_t counted = 0;
-  for (std::size_t row = 0, rows = predictions.rows(); row < rows; ++row) {
-    float probability = 0;
-    std::uint16_t index = 0;
-    std::memcpy(&probability, &predictions.values[row * stride], sizeof probability);
-    std::memcpy(&index, &predictions.classes[row * sizeof index], sizeof index);
-    if (!std::isnan(probability)) {  // NaN marks an error.
-      ++counted;
-      ++counters_.classes[std::min<std::size_t>(index, last)];
-    }
+  for (std::size_t index = 0; index < classes.size(); ++index) {
+    counters_.predictions += classes[index];
+    counters_.classes[std::min(index, classes_.size() - 1)] += classes[index];
   }
-  counters_.predictions += counted;
 }
 
 void InputMonitor::count_targets(const PredictionsView& predictions) {

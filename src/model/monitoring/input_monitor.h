@@ -41,9 +41,7 @@ class InputMonitor {
     std::vector<std::uint64_t> classes;
   };
 
-  /// Counts the rows of a classifier, and the class of each.
-  void count_classes(const PredictionsView& predictions);
-  /// Counts the rows of any other model, and the labels that a multi-label model predicts.
+  /// Counts the rows that have no class, and the labels that a multi-label model predicts.
   void count_targets(const PredictionsView& predictions);
 
   TrainingProfile training_;

@@ -254,17 +254,15 @@ http::Response infer(Call& call) {
     return takes_errors ? tensors.cells_with_placeholders(invalid_rows) : tensors.cells();
   }();
   request.outputs = std::vector<RequestedOutput>();  // Its memory is not counted from here on.
+  auto warnings = call.host.warnings_on(reference_in(call), *model);
   Predictions predictions =
-      predict_records(call, *model, {&rows, count, invalid_rows, items}, body.size());
+      predict_records(call, *model, {&rows, count, invalid_rows, items}, body.size(), warnings);
   if (threshold) {
     threshold->apply(predictions, model->served->layout);
   }
   if (!takes_errors) {
     require_all_rows(predictions.view(model->served->layout));
   }
-  auto warnings = call.host.warnings_on(reference_in(call), *model);
-  std::ranges::move(model->signature->input_warnings(rows, invalid_rows),
-                    std::back_inserter(warnings));
   const PredictionsView view = predictions.view(model->served->layout);
   return inference_response(
       request.id, RowWarnings(view).appended_to(std::move(warnings)), outputs, *model, view);

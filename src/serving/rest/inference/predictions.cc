@@ -2,6 +2,7 @@
 #include <set>
 
 #include "base/plain_text.h"
+#include "model/monitoring/input_counts.h"
 #include "model/tabular_model.h"
 #include "net/http/multipart.h"
 #include "pipeline/predict/class_decision.h"
@@ -185,8 +186,7 @@ http::Response predict_json(Call& call,
     return predict_table(call, model, *std::move(input), body_bytes, std::move(warnings));
   }
   const Predictions predictions =
-      predict_records(call, model, {&cells, count, {}, items}, body_bytes);
-  std::ranges::move(model.signature->input_warnings(cells, {}), std::back_inserter(warnings));
+      predict_records(call, model, {&cells, count, {}, items}, body_bytes, warnings);
   return predictions_response(model, predictions, warnings);
 }
 
@@ -194,12 +194,13 @@ http::Response predict_images(Call& call,
                               const TableModel& model,
                               std::span<const std::string> images,
                               std::size_t body_bytes,
-                              const Diagnostics& warnings) {
+                              Diagnostics warnings) {
   if (!model.item_columns.holds_images) {
     throw wrong_type(call.request(), "application/json, because the model does not take images");
   }
   const model::RecordRows records = {.rows = images.size(), .texts = images};
-  return predictions_response(model, predict_records(call, model, records, body_bytes), warnings);
+  const Predictions predictions = predict_records(call, model, records, body_bytes, warnings);
+  return predictions_response(model, predictions, warnings);
 }
 
 /// Predicts the files of a form: any number of images, or one table.
@@ -210,7 +211,7 @@ http::Response predict_form(Call& call,
   const std::vector<std::string> files =
       http::form_files(call.request().header("content-type"), body);
   if (model.item_columns.holds_images) {
-    return predict_images(call, model, files, body.size(), warnings);
+    return predict_images(call, model, files, body.size(), std::move(warnings));
   }
   if (files.size() > 1) {
     throw invalid_input("the model does not take images; send one CSV file per request");
@@ -263,7 +264,7 @@ http::Response predict_body(Call& call, const std::string& reference, Prediction
   if (body.type == kMultipart) {
     return predict_form(call, *model, body.bytes, std::move(warnings));
   }
-  return predict_images(call, *model, {&body.bytes, 1}, body.bytes.size(), warnings);
+  return predict_images(call, *model, {&body.bytes, 1}, body.bytes.size(), std::move(warnings));
 }
 
 http::Response predict_rows(Call& call) {
@@ -373,16 +374,22 @@ Route predicting(Route route, std::string_view json_schema) {
 
 Predictions predict_records(const Call& call,
                             const TableModel& model,
-                            const model::RecordRows& records,
-                            std::size_t body_bytes) {
-  if (!model.signature->takes_items()) {
-    return predict_batch(call, model, records, body_bytes, model.json_row_bytes);
+                            model::RecordRows records,
+                            std::size_t body_bytes,
+                            Diagnostics& warnings) {
+  const model::Signature& signature = *model.signature;
+  if (signature.takes_items()) {
+    ItemBatch items;
+    for (const std::string& item : records.texts) {
+      items.add({.bytes = item});
+    }
+    return predict_batch(call, model, items.view(), body_bytes, model.json_row_bytes);
   }
-  ItemBatch items;
-  for (const std::string& item : records.texts) {
-    items.add({.bytes = item});
-  }
-  return predict_batch(call, model, items.view(), body_bytes, model.json_row_bytes);
+  const InputCounts counts = model::count_inputs(signature, records);
+  records.counts = &counts;
+  Predictions predictions = predict_batch(call, model, records, body_bytes, model.json_row_bytes);
+  warnings.append_range(signature.input_warnings(*records.cells, records.incomplete, counts));
+  return predictions;
 }
 
 Routes prediction_routes() {

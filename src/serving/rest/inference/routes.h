@@ -16,12 +16,14 @@ namespace gradmill::rest {
 /// Describes a model's inputs in the Open Inference Protocol, in the order of its columns.
 [[nodiscard]] std::vector<wire::TensorMetadata> input_tensors(const TableModel& model);
 
-/// Predicts a decoded request, and reserves memory for a JSON response. `records.texts` holds the
-/// model's item columns. The caller must have freed its parse tree. Throws http::HttpError(413) if
-/// the response would be too large, or as ModelRunner::predict() does.
+/// Predicts a decoded request, reserves memory for a JSON response, and appends the warnings about
+/// its cells to `warnings`. `records.texts` holds the model's item columns. The caller must have
+/// freed its parse tree. Throws http::HttpError(413) if the response would be too large, or as
+/// ModelRunner::predict() does.
 [[nodiscard]] Predictions predict_records(const Call& call,
                                           const TableModel& model,
-                                          const model::RecordRows& records,
-                                          std::size_t body_bytes);
+                                          model::RecordRows records,
+                                          std::size_t body_bytes,
+                                          Diagnostics& warnings);
 
 }  // namespace gradmill::rest
