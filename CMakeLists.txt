@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 4.4)
-project(gradmill VERSION 0.3.0 DESCRIPTION "Reproducible machine learning on CPU clusters"
+project(gradmill VERSION 0.4.0 DESCRIPTION "Reproducible machine learning on CPU clusters"
         LANGUAGES CXX)
 
 if(NOT LINUX)

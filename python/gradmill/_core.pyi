@@ -8,7 +8,7 @@ import numpy
 from numpy.typing import NDArray
 
 
-VERSION: str = '0.3.0'
+VERSION: str = '0.4.0'
 
 class Diagnostic:
     @property
