@@ -209,7 +209,7 @@ class AutoEstimator(ModelDisplay, BaseEstimator, ABC):
     def permutation_importance(
         self,
         X: Any,
-        y: Any,
+        y: Any = None,
         *,
         metric: str | None = None,
         n_repeats: int = 5,
@@ -220,10 +220,10 @@ class AutoEstimator(ModelDisplay, BaseEstimator, ABC):
 
         Parameters
         ----------
-        X : array-like or table of shape (n_samples, n_features)
+        X : array-like or table of shape (n_samples, n_features), or path
             Preferably rows that were not used for training.
-        y : array-like of shape (n_samples,) or (n_samples, n_targets)
-            Their targets.
+        y : array-like of shape (n_samples,) or (n_samples, n_targets), default=None
+            Their targets. A path includes them, so `y` may only repeat their names.
         metric : str, default=None
             A metric such as "auc" or "r2". By default, "log_loss" or "rmse".
         n_repeats : int, default=5
@@ -243,12 +243,15 @@ class AutoEstimator(ModelDisplay, BaseEstimator, ABC):
         options = _core.ImportanceOptions()
         options.metric = metric or ""
         _explanation.configure_sampling(options, n_repeats, max_samples, random_state)
-        features = self._read_input(X).to_dataset()
-        targets = _core.Dataset()
-        for values in self._check_targets(y).T:
-            self._add_target(targets, "", values)
+        targets = None
+        if is_path(X):
+            check_target_names(y, model)
+        else:
+            targets = _core.Dataset()
+            for values in self._check_targets(y).T:
+                self._add_target(targets, "", values)
         threads = thread_count(self.n_jobs)
-        result = _core.permutation_importance(model, features, targets, options, threads)
+        result = _core.permutation_importance(model, self._dataset(X), targets, options, threads)
         warn_all(result.warnings)
         return _explanation.importance_arrays(result, model.input_names)
 
@@ -265,7 +268,7 @@ class AutoEstimator(ModelDisplay, BaseEstimator, ABC):
 
         Parameters
         ----------
-        X : array-like or table of shape (n_samples, n_features)
+        X : array-like or table of shape (n_samples, n_features), or path
             The row to explain, and the background rows to compare it with.
         row : int
             The zero-based position of the row in `X`.
@@ -286,10 +289,10 @@ class AutoEstimator(ModelDisplay, BaseEstimator, ABC):
         model = self._fitted_model()
         options = _core.ShapleyOptions()
         _explanation.configure_sampling(options, n_repeats, max_samples, random_state)
-        table = self._read_input(X)
-        check_scalar(row, "row", Integral, min_val=0, max_val=table.shape[0] - 1)
+        data = self._dataset(X)
+        check_scalar(row, "row", Integral, min_val=0, max_val=data.rows - 1)
         threads = thread_count(self.n_jobs)
-        result = _core.shapley_values(model, table.to_dataset(), row, options, threads)
+        result = _core.shapley_values(model, data, row, options, threads)
         warn_all(result.warnings)
         return _explanation.shapley_arrays(result, model.input_names, self._arrange_outputs)
 
@@ -306,7 +309,7 @@ class AutoEstimator(ModelDisplay, BaseEstimator, ABC):
 
         Parameters
         ----------
-        X : array-like or table of shape (n_samples, n_features)
+        X : array-like or table of shape (n_samples, n_features), or path
             The rows to average over. They also supply the values.
         feature : str or int
             The name or zero-based position of a numeric, date or categorical column.
@@ -333,7 +336,7 @@ class AutoEstimator(ModelDisplay, BaseEstimator, ABC):
         options.points = check_scalar(grid_resolution, "grid_resolution", Integral, min_val=2)
         options.sample_rows = check_scalar(max_samples, "max_samples", Integral, min_val=2)
         options.seed = engine_seed(random_state)
-        data = self._read_input(X).to_dataset()
+        data = self._dataset(X)
         result = _core.partial_dependence(model, data, feature, options, thread_count(self.n_jobs))
         warn_all(result.warnings)
         return Bunch(
@@ -459,6 +462,12 @@ class AutoEstimator(ModelDisplay, BaseEstimator, ABC):
             table.is_needed = lambda n: model.input_names[int(n) - 1] in model.used_input_names
         return table
 
+    def _dataset(self, X: Any) -> _core.Dataset:
+        """Read rows or a file for the fitted model."""
+        if is_path(X):
+            return self._fitted_model().read(os.fspath(X), "")
+        return self._read_input(X).to_dataset()
+
     def _match_columns(self, table: Table, features: int, has_names: bool) -> None:
         """Match a table to the training data: by name if possible, else by position."""
         if not has_names:
@@ -476,22 +485,29 @@ class AutoEstimator(ModelDisplay, BaseEstimator, ABC):
                 f"X does not have valid feature names, but {type(self).__name__} was fitted with "
                 "feature names",
                 UserWarning,
-                stacklevel=5,
+                skip_file_prefixes=(os.path.dirname(__file__),),
             )
 
     def _predict(self, X: Any) -> _core.PredictionResult:
         check_is_fitted(self)
         threads = thread_count(self.n_jobs)
-        if is_path(X):
-            result = self._model.predict(self._model.read(os.fspath(X), ""), threads)
-        elif self._model.backbone and is_item_list(X):
+        if self._model.backbone and not is_path(X) and is_item_list(X):
             result = self._model.predict_items(read_items(X, self._model.input), threads)
         else:
-            table = self._read_input(X)
-            result = self._model.predict(table.to_dataset(), threads)
+            result = self._model.predict(self._dataset(X), threads)
         raise_row_error(result.errors)
         warn_all(result.warnings, stacklevel=3)
         return result
+
+
+def check_target_names(y: Any, model: _core.Model) -> None:
+    """Check the `y` that accompanies a path. It may name the model's targets, as in `fit`."""
+    names = [y] if isinstance(y, str) else y
+    if y is not None and not (isinstance(names, list | tuple) and [*names] == model.target_names):
+        raise ValueError(
+            "X is a path, so the targets are read from the model's target columns, "
+            f"{model.target_names}; omit y"
+        )
 
 
 def _target_names(y: Any, count: int, table: Table) -> list[str]:

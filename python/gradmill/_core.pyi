@@ -116,6 +116,9 @@ def list_image_folders(arg: str, /) -> tuple[list[InputItem], list[Diagnostic]]:
 class Dataset:
     def __init__(self) -> None: ...
 
+    @property
+    def rows(self) -> int: ...
+
     @overload
     def add_matrix(self, arg: Annotated[NDArray[numpy.float64], dict(shape=(None, None), order='C', device='cpu', writable=False)], /) -> None: ...
 
@@ -535,8 +538,10 @@ class ImportanceResult:
     @property
     def warnings(self) -> list[Diagnostic]: ...
 
-def permutation_importance(arg0: Model, arg1: Dataset, arg2: Dataset, arg3: ImportanceOptions, arg4: int, /) -> ImportanceResult:
-    """Rank the columns, leaving both data sets empty."""
+def permutation_importance(model: Model, features: Dataset, targets: Dataset | None, options: ImportanceOptions, threads: int) -> ImportanceResult:
+    """
+    Rank the columns, leaving the data sets empty. Without `targets`, `features` has them.
+    """
 
 class ShapleyOptions:
     def __init__(self) -> None: ...

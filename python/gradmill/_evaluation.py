@@ -12,7 +12,7 @@ import numpy as np
 from sklearn.utils import check_scalar
 
 from gradmill import _core
-from gradmill._auto_base import AutoEstimator
+from gradmill._auto_base import AutoEstimator, check_target_names
 from gradmill._columns import format_object
 from gradmill._diagnostics import Diagnostic, DiagnosticWarning
 from gradmill._display import framed_report
@@ -77,7 +77,7 @@ def evaluate(
         Data that no model was trained on. A path is a table, or a folder of class folders, and
         may be an ``s3://`` or ``https://`` URL.
     y : array-like of shape (n_samples,) or (n_samples, n_targets), default=None
-        The targets, unless `X` includes them.
+        The targets, unless `X` includes them. With a path, `y` may only repeat their names.
     by : str or array-like of shape (n_samples,), default=None
         A column of `X`, or each row's group. Each of up to 100 groups gets results of its own.
     sample_weight : str or array-like of shape (n_samples,), default=None
@@ -129,8 +129,7 @@ def _input(name: str, model: Any, X: Any, y: Any) -> _core.EvaluationInput:
     fitted = model._fitted_model()
     given = _core.EvaluationInput(name, fitted)
     if is_path(X):
-        if y is not None:
-            raise ValueError("y must be None if X is a path, because the data includes its labels")
+        check_target_names(y, fitted)
         if "://" not in os.fspath(X):
             os.stat(X)  # Raises the OSError that Python users expect.
         given.path = os.fspath(X)

@@ -59,15 +59,22 @@ void bind_importance(nb::module_& module) {
       "permutation_importance",
       [](const Model& model,
          Dataset& features,
-         Dataset& targets,
+         Dataset* targets,
          const ImportanceOptions& options,
          int threads) {
         return run_interruptible([&](const std::stop_token& stop) {
-          return model.permutation_importance(
-              std::move(features), std::move(targets), options, {threads, stop});
+          return targets == nullptr
+                     ? model.permutation_importance(std::move(features), options, {threads, stop})
+                     : model.permutation_importance(
+                           std::move(features), std::move(*targets), options, {threads, stop});
         });
       },
-      "Rank the columns, leaving both data sets empty.");
+      nb::arg("model"),
+      nb::arg("features"),
+      nb::arg("targets").none(),
+      nb::arg("options"),
+      nb::arg("threads"),
+      "Rank the columns, leaving the data sets empty. Without `targets`, `features` has them.");
 }
 
 void bind_shapley(nb::module_& module) {

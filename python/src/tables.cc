@@ -59,6 +59,7 @@ void bind_dataset(nb::module_& module) {
   const nb::call_guard<nb::gil_scoped_release> without_gil{};
   nb::class_<Dataset>(module, "Dataset")
       .def(nb::init<>())
+      .def_prop_ro("rows", &Dataset::rows)
       .def("add_matrix", &add_table_matrix<double>, without_gil)
       .def("add_matrix", &add_table_matrix<float>, without_gil)
       .def(

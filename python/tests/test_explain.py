@@ -183,6 +183,25 @@ def test_partial_dependence_agrees_with_scikit_learn(parcels, classifier, regres
         )
 
 
+def test_a_path_is_explained_and_evaluated_like_its_rows(parcels, tmp_path):
+    X, path = parcels[0], tmp_path / "parcels.csv"
+    y = (X.weight.fillna(0) * 2).rename("cost")
+    X.assign(cost=y).to_csv(path, index=False)
+    model = AutoRegressor(**SMALL).fit(path, "cost")
+    assert_allclose(
+        model.partial_dependence(path, "zone").average, model.partial_dependence(X, "zone").average
+    )
+    assert_allclose(
+        model.shapley_values(path, 3).contributions, model.shapley_values(X, 3).contributions
+    )
+    expected = model.permutation_importance(X, y).importances_mean
+    for label in None, "cost":
+        assert_allclose(model.permutation_importance(path, label).importances_mean, expected)
+        assert gradmill.evaluate(model, path, label, n_resamples=0)["rows"] == len(X)
+    with pytest.raises(ValueError, match=r"\['cost'\]; omit y"):
+        model.permutation_importance(path, "zone")
+
+
 def test_partial_dependence_orders_dates_by_time():
     days = pd.date_range("2023-11-01", periods=200)
     X = pd.DataFrame({"day": days.strftime("%d/%m/%Y"), "noise": np.arange(200) % 7})

@@ -24,7 +24,7 @@ def test_a_description_can_change_and_outlasts_a_crash():
         write_table(cluster.directory)
         options = ["--preset", "fast", "--name", "First try", "--tags", "a,b", "--note", "1\n2"]
         job = cluster.client("train", cluster.directory / "moves.csv", *options)["job_id"]
-        cluster.client("job", "set", job, "--tags", "kept")
+        cluster.client("job", "set", job, "--tags", " kept")
         coordinator.kill()
         coordinator.start()
         [listed] = cluster.client("job", "list")
