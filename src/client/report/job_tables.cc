@@ -133,7 +133,9 @@ Properties properties_of(const wire::JobStatus& job) {
   };
   add("name", job.run.name == job.job_id ? "" : job.run.name);
   add("tags", fmt::to_string(fmt::join(job.run.tags, ", ")));
-  add("note", job.run.note);
+  std::string note = job.run.note;
+  std::ranges::replace(note, '\n', ' ');
+  add("note", note);
   add("data", job.run.data);
   if (job.state == wire::JobState::PENDING) {
     add("jobs ahead", std::to_string(job.ahead));

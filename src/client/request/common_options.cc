@@ -6,6 +6,7 @@
 
 #include "base/environment.h"
 #include "base/error.h"
+#include "base/formats/text.h"
 #include "base/program/tls_options.h"
 #include "base/random_id.h"
 #include "client/login/login.h"
@@ -196,7 +197,9 @@ void add_run_options(program::CommandLine& line) {
 RunInfo read_run_options(const program::Arguments& arguments) {
   RunInfo run = {.name = arguments.text("--name"), .note = arguments.text("--note")};
   if (!arguments.text("--tags").empty()) {
-    run.tags = arguments.names("--tags");
+    for (const std::string& tag : arguments.names("--tags")) {
+      run.tags.emplace_back(formats::trimmed(tag));
+    }
   }
   check_run_info(run);
   return run;
