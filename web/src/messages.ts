@@ -9,9 +9,9 @@ export type Diagnostic = Api["Diagnostic"];
 const WITHOUT_FIELD = ["validation", "force"];
 
 function settingText({ option, value }: Api["Remedy"]): string {
-  if (option === "ignore") return `the checkbox${value ? "" : "es"} under “Features”`;
-  const shown = option === "as" ? value?.split("=").at(-1) : value;
-  return `“${optionCaption(option)}${shown ? `: ${shown}` : ""}”`;
+  if (option === "ignore") return `the checkbox${value ? "" : "es"} under “Features” in the training form`;
+  const [caption, shown] = option === "as" ? ["Type", value?.split("=").at(-1)] : [optionCaption(option), value];
+  return `“${caption}${shown ? `: ${shown}` : ""}”`;
 }
 
 export function messageText(source: string | Diagnostic): string {

@@ -34,9 +34,12 @@ export const isPercentage = (metric: string) => /accuracy$|^(error|mape)$/.test(
 export const higherIsBetter = (metric: string) => !/loss$|^(error|rmse|mae|rmsle|mape)$/.test(baseMetric(metric));
 export const metricValue = (metric: string, value?: number) => (isPercentage(metric) ? percent(value) : number(value));
 
-/** Formats the selection metric of a job or model summary. The map has at most one entry. */
+/** Returns the name and value to show for the selection metric of a job or model. The map has at most one entry. */
+export function shownMetric(selected: Record<string, number>): [metric: string, value?: number] {
+  return "error" in selected ? ["accuracy", 1 - selected.error] : (Object.entries(selected)[0] ?? [""]);
+}
+
 export function metricText(selected: Record<string, number>): string {
-  const [metric, value] = Object.entries(selected)[0] ?? [];
-  if (metric === "error") return metricText({ accuracy: 1 - value });
-  return metric ? `${metricValue(metric, value)} ${metricName(metric)}` : "–";
+  const [metric, value] = shownMetric(selected);
+  return `${metricValue(metric, value)} ${metricName(metric)}`.trim();
 }

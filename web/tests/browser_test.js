@@ -121,6 +121,10 @@ describe("the web UI", () => {
       .getByRole("row", { name: /fold 1 node-\d/ })
       .first()
       .waitFor();
+    await card("Tasks")
+      .getByRole("row", { name: /training node-\d/ })
+      .first()
+      .waitFor();
     await inspect("running");
     cluster.client("fault", "clear", "all");
     await see(/Accuracy: [789]\d/);
@@ -175,7 +179,8 @@ describe("the web UI", () => {
     await see("Asking prices only.");
   });
 
-  it("retrains with the saved column options and shows the champion", async () => {
+  it("retrains with the job's column options, also in another browser, and shows the champion", async () => {
+    await page.evaluate(() => localStorage.clear());
     await follow("Edit and retrain");
     assert.equal(await page.getByRole("checkbox", { name: "listed" }).isChecked(), false);
     await page.getByRole("checkbox", { name: "price" }).uncheck();
@@ -183,6 +188,13 @@ describe("the web UI", () => {
     await see("Version 1 is still the champion");
     await press("Promote this version");
     await see(`${MODEL}@2: the model is no better than`, page.getByRole("alert"));
+    await page.goto(`${cluster.url}/#/models/${MODEL}?tab=versions`);
+    await card("Versions")
+      .getByRole("row", { name: /With prices.*homes.csv.*default/ })
+      .waitFor();
+    await see("Asking prices only.");
+    await page.goto(`${cluster.url}/#/models/${MODEL}@1/${MODEL}@2`);
+    await row(/^Ignored columns listed listed,price/).waitFor();
   });
 
   it("trains a regression model on an uploaded table using only the keyboard", async () => {

@@ -54,7 +54,6 @@ describe("the tutorial's story", () => {
     await follow("penguins@2");
     await card("Classification curves").locator("canvas").first().waitFor();
     await card("Feature importance").getByText("bill_length_mm").waitFor();
-    await screenshot("web-ui", { clip: { x: 0, y: 0, width: 1200, height: 780 } });
     await openTab("Predict");
     await press("Predict");
     await see(/species: \w+/);
@@ -99,5 +98,27 @@ describe("the tutorial's story", () => {
     await press("Promote");
     await see("are not comparable");
     await inspect("promoted");
+  });
+
+  it("takes the README's picture, of a target that is harder than the species", async () => {
+    await page.goto(`${cluster.url}/#/`);
+    await see("Drop a table");
+    const dropped = await page.evaluateHandle(
+      (text) => {
+        const transfer = new DataTransfer();
+        transfer.items.add(new File([text], "penguin_sex.csv"));
+        return transfer;
+      },
+      csv(ROWS.filter((row) => /male/.test(row))),
+    );
+    await page.dispatchEvent("main", "drop", { dataTransfer: dropped });
+    await page.getByLabel("Column to predict").selectOption("sex");
+    await see("2 classes in 333 rows");
+    await press("Train");
+    await follow("penguin_sex@1");
+    await see("in the run penguin_sex-1");
+    await card("Classification curves").locator("canvas").first().waitFor();
+    await card("Feature importance").getByText("body_mass_g").waitFor();
+    await screenshot("web-ui", { clip: { x: 0, y: 0, width: 1200, height: 676 } });
   });
 });

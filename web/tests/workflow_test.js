@@ -223,6 +223,18 @@ describe("the work around a model", () => {
     await see("A sample of 750 of 1,500 rows, which may omit the largest errors");
   });
 
+  it("does not invent the options of a model of version 0.3", async () => {
+    await page.goto(`${cluster.url}/#/models/outlier/older`);
+    await page.getByLabel("Only differences").uncheck();
+    assert.deepEqual(await cells(/^Preset/), ["fast", "not recorded"]);
+  });
+
+  it("offers partial dependence for a table with a text backbone", async () => {
+    cluster.client("model", "import", `${ROOT}/tests/data/models-0.3/orders-backbone.safetensors`, "--model", "orders");
+    await page.goto(`${cluster.url}/#/models/orders?tab=explain`);
+    await card("Partial dependence").waitFor();
+  });
+
   it("sizes a search to a time budget", async () => {
     await page.goto(`${cluster.url}/#/jobs/${jobs[0]}`);
     await follow("Edit and retrain");

@@ -1,5 +1,7 @@
 // Loads training runs. A run is a job and the model version that it registered.
+import { useMemo } from "preact/hooks";
 import { api, modelParams, unwrap, type Api, type Problem } from "./client";
+import { useWholeList } from "./hooks";
 import { loadSpecification, type TrainingPlan } from "./specification";
 
 type Job = Api["JobStatus"];
@@ -13,7 +15,30 @@ export interface Run {
   columns?: Api["ModelColumns"];
 }
 
-export const presetOf = (options: { preset?: string }) => (options.preset ?? "auto").replace("auto", "default");
+/** What a job or a model has recorded about its training. */
+type Origin = Pick<Api["RunInfo"], "data" | "options">;
+
+/** Version 0.3 and other tools record neither the data nor the options. */
+export const isRecorded = ({ data, options }: Origin) => data !== "" || Object.keys(options).length > 0;
+
+/** Returns "" if the preset was not recorded. */
+export const presetOf = (origin: Origin) =>
+  isRecorded(origin) ? (origin.options.preset ?? "auto").replace("auto", "default") : "";
+
+export const useJobs = () =>
+  useWholeList(
+    (query) => unwrap(api.GET("/api/v1/jobs", { params: { query } })),
+    (page) => page.jobs,
+    { topic: "jobs" },
+  );
+
+/** Returns a function that finds the job of a model version, unless the job has been deleted. */
+export function useJobOfVersion() {
+  const { data } = useJobs();
+  const jobs = useMemo(() => new Map(data?.map((job) => [job.job_id, job])), [data]);
+  return ({ model, version, job_id }: Pick<Api["ModelSummary"], "model" | "version" | "job_id">) =>
+    jobs.get(job_id)?.registered === `${model}@${version}` ? jobs.get(job_id) : undefined;
+}
 
 export const hasFits = (job?: Job) => ["ensemble", "search", "cnn"].includes(job?.kind ?? "");
 
@@ -57,6 +82,13 @@ export async function runOfJob(name: string, before?: Run): Promise<Run> {
   const result = job.registered ? await loadModel(job.registered).catch(ignoreNotFound) : undefined;
   // The digests differ if a name was reused after a deletion.
   return { name, job, plan, ...(result?.model.job_digest === job.job_digest && result) };
+}
+
+/** Loads the job that has trained a model, unless the job has been deleted. Throws Problem. */
+export async function jobOfModel({ job_id, job_digest }: Api["ModelDetails"]) {
+  const params = { path: { job_id }, query: { rounds_known: 2 ** 31 - 1 } };
+  const job = job_id ? await unwrap(api.GET("/api/v1/jobs/{job_id}", { params })).catch(ignoreNotFound) : undefined;
+  return job?.job_digest === job_digest ? job : undefined;
 }
 
 /** Loads the run of a model version. Throws Problem. */

@@ -2,7 +2,7 @@
 import type { ComponentChildren as Children } from "preact";
 import { useState } from "preact/hooks";
 import { useQuery } from "../api/hooks";
-import { hasFits, presetOf, runOfJob, runOfModel, type Run } from "../api/runs";
+import { hasFits, isRecorded, presetOf, runOfJob, runOfModel, type Run } from "../api/runs";
 import { hyperparametersOf, settingsOf } from "../api/specification";
 import { byEpoch, curveMetric, leadingCurve, scoreByRound } from "../curves";
 import { optionCaption } from "../form_text";
@@ -19,19 +19,21 @@ const keysOf = (records: object[]) => [...new Set(records.flatMap(Object.keys))]
 
 const titleOf = (part: Part, { name, job }: Run) => (part === "jobs" ? job!.run.name : name);
 
+const UNKNOWN = "not recorded";
+
 /** A group of parameters. `absent` stands in for one that a run lacks; without it, such a parameter is left out. */
 interface Group {
-  of: (run: Run) => Record<string, string | number | null | undefined>;
+  /** Returns undefined if the run has not recorded the group. */
+  of: (run: Run) => Record<string, string | number | null | undefined> | undefined;
   absent?: string;
 }
 
-const optionsOf = ({ job, model }: Run) => model?.options ?? job!.run.options;
 const captioned = (entries: (readonly [string, unknown])[]) =>
   Object.fromEntries(entries.map(([name, value]) => [optionCaption(name), rounded(`${value}`)]));
 
 const GROUPS: Group[] = [
   {
-    absent: "not recorded",
+    absent: UNKNOWN,
     of: ({ job, model, columns }) => ({
       Data: dataName(model?.data || job?.run.data || ""),
       "Training rows": number((model ?? job!).training_rows || null).replace("–", ""),
@@ -48,19 +50,18 @@ const GROUPS: Group[] = [
   },
   {
     absent: "not used",
-    of: ({ columns }) => Object.fromEntries(columns?.columns.map(({ name, type }) => [`Feature ${name}`, type]) ?? []),
+    of: ({ columns }) =>
+      columns && Object.fromEntries(columns.columns.map(({ name, type }) => [`Feature “${name}”`, type])),
   },
   {
     absent: "default",
     of: (run) => {
-      const { label, task, preset, ...others } = optionsOf(run);
-      return {
-        Preset: presetOf({ preset }),
-        ...captioned(Object.entries(others)),
-        [optionCaption("seed")]: (run.model ?? settingsOf(run.plan)).seed,
-      };
+      const origin = run.model ?? run.job!.run;
+      const { label, task, preset, seed, ...others } = origin.options;
+      return isRecorded(origin) ? { Preset: presetOf(origin), ...captioned(Object.entries(others)) } : undefined;
     },
   },
+  { absent: UNKNOWN, of: ({ model, plan }) => ({ [optionCaption("seed")]: (model ?? settingsOf(plan)).seed }) },
   {
     // What training has chosen. A hyperparameter is known only if all members of a model share it.
     of: ({ plan, model }) => ({
@@ -76,8 +77,8 @@ function parameterRows(runs: Run[]) {
   const rows = new Map<string, string[]>();
   for (const { of, absent } of GROUPS) {
     const all = runs.map(of);
-    for (const name of keysOf(all)) {
-      const cells = all.map((values) => `${values[name] ?? ""}` || absent);
+    for (const name of keysOf(all.map((values) => values ?? {}))) {
+      const cells = all.map((values) => (values ? `${values[name] ?? ""}` || absent : UNKNOWN));
       if (!rows.has(name) && cells.every((cell) => cell !== undefined)) rows.set(name, cells);
     }
   }
@@ -88,7 +89,7 @@ function parameterRows(runs: Run[]) {
 function SideBySide({ part, runs, noun, rows }: Props & { noun: string; rows: { name: string; cells: Children[] }[] }) {
   return (
     <div class="scroll" tabIndex={0} role="group" aria-label={`${noun}s by run`}>
-      <table class="comparison">
+      <table class="comparison" style={{ "--runs": runs.length }}>
         <thead>
           <tr>
             <th>{noun}</th>
@@ -127,17 +128,20 @@ function Metrics({ part, runs }: Props) {
   const rows = [
     // Scores of single classes are named "METRIC of CLASS".
     ...keysOf(all)
-      .filter((metric) => !metric.includes(" of ") && metric !== "error")
+      .filter((metric) => !metric.includes(" of ") && !metric.startsWith("unrepeated_") && metric !== "error")
       .map(rowOf),
     {
       name: "duration",
-      cells: runs.map(({ job }) => (job ? (job.ended ? duration(job.seconds) : job.state) : "not recorded")),
+      cells: runs.map(({ job }) => (job ? (job.ended ? duration(job.seconds) : job.state) : UNKNOWN)),
     },
   ];
   const validationSets = new Set(runs.flatMap(({ model }) => model?.validation_rows ?? []));
+  const rowCounts = new Set(runs.flatMap(({ model, job }) => (model ?? job!).training_rows || []));
+  // Without a registered model, the validation rows are unknown, but they follow from the training rows.
+  const areUnequal = validationSets.size > 1 || (rowCounts.size > 1 && runs.some(({ model }) => !model));
   return (
     <Card title="Metrics" hint="The best value of each metric is bold.">
-      {validationSets.size > 1 && (
+      {areUnequal && (
         <Warning text="These runs were validated on different rows, so their metrics may not be comparable" />
       )}
       <SideBySide part={part} runs={runs} noun="Metric" rows={rows} />
@@ -148,10 +152,18 @@ function Metrics({ part, runs }: Props) {
 function ParameterTable({ part, runs, onlyDifferences }: Props & { onlyDifferences: boolean }) {
   const rows = parameterRows(runs);
   const shown = useSlice(
-    rows.filter(({ cells }) => !onlyDifferences || new Set(cells).size > 1),
+    rows.filter(({ cells }) => !onlyDifferences || new Set(cells.filter((cell) => cell !== UNKNOWN)).size > 1),
     50,
   );
-  if (shown.some.length === 0) return <p class="hint">The runs have the same parameters.</p>;
+  const digests = new Set(runs.map(({ model, job }) => (model ?? job!).job_digest ?? model!.parameters_sha256));
+  if (shown.some.length === 0)
+    return (
+      <p class="hint">
+        {digests.size === 1
+          ? "The runs have the same data and parameters."
+          : "The recorded parameters are the same, but the data or an unrecorded setting differs."}
+      </p>
+    );
   return (
     <>
       <SideBySide part={part} runs={runs} noun="Parameter" rows={shown.some} />

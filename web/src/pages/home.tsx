@@ -5,7 +5,7 @@ import { useNodes } from "../api/nodes";
 import { metricText } from "../metrics";
 import { Bars, Card, ErrorMessage, Table, Title, Warning } from "../parts/basics";
 import { DropZone } from "../parts/drop_zone";
-import { RunName } from "../parts/run_list";
+import { RunName, Score } from "../parts/run_list";
 import { counted, date, link } from "../text";
 import { dataCell, summarizeJob, timeCell } from "./jobs";
 import { isPretrained, useModels } from "./models";
@@ -22,7 +22,7 @@ function RecentRuns({ jobs }: { jobs: Api["JobSummary"][] }) {
         empty="No jobs yet."
         columns={{
           Run: (job) => <RunName of={summarizeJob(job)} />,
-          "#Score": (job) => metricText(summarizeJob(job).metric),
+          "#Score": (job) => <Score of={summarizeJob(job).metric} />,
           Data: dataCell,
           Time: timeCell,
         }}
@@ -122,6 +122,7 @@ export function HomePage() {
           </a>
         )}
       </Title>
+      {mayOperate && <DropZone compact />}
       <RecentRuns jobs={jobs} />
       <div class="pair">
         <BestModels models={models} />

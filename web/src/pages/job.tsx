@@ -17,11 +17,12 @@ import { LearningCurves, TrainingLog } from "../parts/learning_curves";
 import { paceText, Percentiles, Progress } from "../parts/progress";
 import { PROMOTION_RULE, usePromotion } from "../parts/promotion";
 import { Quality } from "../parts/quality";
-import { ModelHeadline } from "../parts/result";
+import { Headline, ModelHeadline, ofBoard } from "../parts/result";
 import { RoundsAndTasks } from "../parts/rounds";
 import { RunDetails } from "../parts/run_details";
 import { Timeline } from "../parts/timeline";
 import { predictionText, TryIt } from "../parts/try_it";
+import { adoptForm } from "../saved_form";
 import { duration, link, number, percent, timeOfDay, words } from "../text";
 
 type Job = Api["JobStatus"];
@@ -44,7 +45,8 @@ function Controls({ job }: Props) {
     );
   const isPaused = job.state === "paused";
   const hasModel = job.ended && job.finished.some((round) => round.validation_error != null);
-  const table = loadStored<string>(`table of ${job.job_id}`);
+  const { data } = job.run;
+  const mayRetrain = job.ended && !job.prediction && (data.startsWith("store:") || isInBucket(data));
   return (
     <>
       {hasModel && (
@@ -52,8 +54,8 @@ function Controls({ job }: Props) {
           {job.state === "succeeded" ? "Download model" : "Download partial model"}
         </a>
       )}
-      {job.ended && table && (
-        <a class="button" href={link("train", table)}>
+      {mayRetrain && (
+        <a class="button" href={link("train", data)} onClick={() => adoptForm(job)}>
           Edit and retrain
         </a>
       )}
@@ -195,7 +197,9 @@ function Rows({ job }: Props) {
           Row: (_, n) => number(data!.first + n + 1),
           Input: !!data?.names && ((_, n) => <span class="cut">{data.names![n]}</span>),
           Prediction: predictionText,
-          "#Probability": (prediction) => percent(prediction.probability),
+          "#Probability":
+            !!data?.predictions.some(({ probability }) => probability != null) &&
+            ((prediction) => percent(prediction.probability)),
         }}
       />
       <Pager
@@ -373,6 +377,14 @@ export function JobPage({ id }: { id: string }) {
       {job.state === "failed" && <ErrorMessage error={{ message: job.message, diagnostic: job.cause }} />}
       {job.reason === "upgraded" && <Warning text={job.message} />}
       {job.registered && <Result version={job.registered} champion={job.champion} />}
+      {!job.registered && !job.prediction && job.state === "succeeded" && (
+        <Headline
+          metric={job.metric_name}
+          {...ofBoard(job.leaderboard)}
+          metrics={job.metrics}
+          rows={job.training_rows}
+        />
+      )}
       <Leaderboard of={job.leaderboard ?? job.provisional_leaderboard} />
       {job.prediction ? <Output job={job} /> : job.stage === "fitting" && <Curves job={job} />}
       {job.stage === "fitting" && <RoundsAndTasks job={job} />}

@@ -1,8 +1,8 @@
 // The job list page.
 import { useMemo } from "preact/hooks";
 import { api, unwrap, jobParams, type Api } from "../api/client";
-import { useQuery, useWholeList } from "../api/hooks";
-import { presetOf } from "../api/runs";
+import { useQuery } from "../api/hooks";
+import { presetOf, useJobs } from "../api/runs";
 import { Card, Table, Title, ErrorMessage } from "../parts/basics";
 import { paceText, Progress } from "../parts/progress";
 import { RateChart } from "../parts/rate_chart";
@@ -57,7 +57,7 @@ export const summarizeJob = (job: Job): RunSummary => ({
     State: [job.state ?? ""],
     Type: [job.kind],
     Data: job.run.data ? [dataName(job.run.data)] : [],
-    Preset: job.prediction ? [] : [presetOf(job.run.options)],
+    Preset: job.prediction ? [] : [presetOf(job.run)].filter(Boolean),
     Tag: job.run.tags,
   },
   metric: job.prediction?.accuracy != null ? { accuracy: job.prediction.accuracy } : job.metric,
@@ -77,11 +77,7 @@ export function dataCell({ run, training_rows, prediction }: Job) {
 export const timeCell = (job: Job) => (job.ended ? duration(job.seconds) : <Progress job={job} />);
 
 export function JobsPage() {
-  const { data, error } = useWholeList(
-    (query) => unwrap(api.GET("/api/v1/jobs", { params: { query } })),
-    (page) => page.jobs,
-    { topic: "jobs" },
-  );
+  const { data, error } = useJobs();
   const running = data?.filter((job) => job.state === "running") ?? [];
   return (
     <>
@@ -100,7 +96,7 @@ export function JobsPage() {
           }
           columns={{
             Data: dataCell,
-            Preset: (job) => (job.prediction ? "" : presetOf(job.run.options)),
+            Preset: (job) => (job.prediction ? "" : presetOf(job.run)),
             Time: (job) => (
               <>
                 {timeCell(job)}

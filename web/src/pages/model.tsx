@@ -2,8 +2,9 @@
 import { useContext, useMemo } from "preact/hooks";
 import { api, unwrap, modelParams, type Api } from "../api/client";
 import { Session, useAction, useQuery, useMayOperate, useWholeList } from "../api/hooks";
+import { jobOfModel, presetOf, useJobOfVersion } from "../api/runs";
 import { optionCaption } from "../form_text";
-import { Badge, Card, Code, KeyValues, Pager, Table, Tabs, Title, ErrorMessage, useSlice } from "../parts/basics";
+import { Badge, Card, Code, KeyValues, Pager, Table, Tabs, Tags, Title, ErrorMessage, useSlice } from "../parts/basics";
 import { Dependence } from "../parts/dependence";
 import { ClassCurves, Importance } from "../parts/diagnostics";
 import { Evaluate } from "../parts/evaluate";
@@ -18,7 +19,8 @@ import { membersText, ModelHeadline } from "../parts/result";
 import { RunList } from "../parts/run_list";
 import { TryIt, useColumns } from "../parts/try_it";
 import { tabLink } from "../route";
-import { bytes, date, link, rounded, words } from "../text";
+import { bytes, dataName, date, link, rounded, words } from "../text";
+import { dataCell } from "./jobs";
 import { nameOf, origin, summarizeVersion } from "./models";
 
 type Summary = Api["ModelSummary"];
@@ -34,6 +36,7 @@ function Versions({ model }: { model: string }) {
   );
   const { promote, rollBack, field, outcome } = usePromotion(versions.data?.[0]?.backbone?.input === "image");
   const mayOperate = useMayOperate();
+  const jobOf = useJobOfVersion();
   const actionOf = (summary: Summary) =>
     !summary.aliases.includes("champion") ? (
       <button onClick={() => promote(nameOf(summary))}>Promote</button>
@@ -48,7 +51,9 @@ function Versions({ model }: { model: string }) {
         rows={versions.data}
         summarize={summarizeVersion}
         columns={{
-          "From job": origin,
+          Run: (summary) => origin(summary, jobOf(summary)?.run),
+          Data: (summary) => jobOf(summary) && dataCell(jobOf(summary)!),
+          Preset: (summary) => jobOf(summary) && presetOf(jobOf(summary)!.run),
           "#Action": mayOperate && actionOf,
         }}
       />
@@ -119,8 +124,8 @@ function Lineage({ model }: { model: Api["ModelDetails"] }) {
     <Card title="Lineage">
       <KeyValues
         of={{
-          "From job": origin(model),
-          Data: digest(model.data_sha256),
+          ...(model.data && { Data: dataName(model.data) }),
+          "Data checksum": digest(model.data_sha256),
           Weights: digest(model.parameters_sha256),
           [optionCaption("seed")]: model.seed,
           ...(model.backbone && { Backbone: model.backbone.source }),
@@ -195,7 +200,7 @@ function ModelTabs({ model }: { model: Api["ModelDetails"] }) {
   const version = nameOf(model);
   const mayOperate = useMayOperate();
   const isTrained = model.members > 0;
-  const hasColumns = isTrained && (model.backbone?.input ?? "text_table") === "text_table";
+  const hasColumns = isTrained && (model.backbone?.input ?? "text-table") === "text-table";
   // A key resets what the user has entered when a promotion changes the page's version.
   return (
     <Tabs
@@ -237,6 +242,26 @@ function ModelTabs({ model }: { model: Api["ModelDetails"] }) {
   );
 }
 
+function Subtitle({ model }: { model: Api["ModelDetails"] }) {
+  const run = useQuery(() => jobOfModel(model), [model.job_id]).data?.run;
+  return (
+    <>
+      <p class="row hint subtitle">
+        {model.aliases.map((alias) => (
+          <Badge word={alias} />
+        ))}
+        <span>
+          {model.job_id ? "Trained" : "Imported"} on {date(model.created)}
+          {model.created_by && ` by ${model.created_by}`}
+          {run && <> in the run {origin(model, run)}</>}
+        </span>
+        {run && <Tags of={run.tags} />}
+      </p>
+      {run?.note && <p class="note">{run.note}</p>}
+    </>
+  );
+}
+
 /** `id` is NAME or NAME@VERSION. */
 export function ModelPage({ id }: { id: string }) {
   const name = id.split("@")[0];
@@ -264,15 +289,7 @@ export function ModelPage({ id }: { id: string }) {
           Download
         </a>
       </Title>
-      <p class="row hint subtitle">
-        {data.aliases.map((alias) => (
-          <Badge word={alias} />
-        ))}
-        <span>
-          {data.job_id ? <a href={link("jobs", data.job_id)}>Trained</a> : "Imported"} on {date(data.created)}
-          {data.created_by && ` by ${data.created_by}`}
-        </span>
-      </p>
+      <Subtitle key={nameOf(data)} model={data} />
       <ModelHeadline model={data} />
       <ModelTabs model={data} />
     </>

@@ -2,6 +2,7 @@
 import { useMemo } from "preact/hooks";
 import { api, unwrap, type Api } from "../api/client";
 import { useMayOperate, useWholeList } from "../api/hooks";
+import { useJobOfVersion } from "../api/runs";
 import { Card, Table, Title, ErrorMessage } from "../parts/basics";
 import { ImportModel } from "../parts/pretrained";
 import { RunList, type RunSummary } from "../parts/run_list";
@@ -9,8 +10,9 @@ import { date, link, number } from "../text";
 
 type Summary = Api["ModelSummary"];
 export const nameOf = ({ model, version }: { model: string; version: number }) => `${model}@${version}`;
-export const origin = ({ job_id }: { job_id: string }) =>
-  job_id ? <a href={link("jobs", job_id)}>{job_id}</a> : "imported";
+/** Links to the job of a model version, by the name of its `run` if that is known. */
+export const origin = ({ job_id }: { job_id: string }, run?: Api["RunInfo"]) =>
+  job_id ? <a href={link("jobs", job_id)}>{run?.name ?? job_id}</a> : "imported";
 /** A pretrained model has no members that were trained on the user's data. */
 export const isPretrained = ({ backbone, topology }: Summary) => backbone !== null && !topology;
 
@@ -45,6 +47,7 @@ export const useModels = () =>
 
 export function ModelsPage() {
   const { data, error } = useModels();
+  const jobOf = useJobOfVersion();
   const own = useMemo(() => data?.filter((model) => !isPretrained(model)), [data]);
   const pretrained = data?.filter(isPretrained) ?? [];
   return (
@@ -63,7 +66,7 @@ export function ModelsPage() {
             </>
           }
           columns={{
-            "From job": origin,
+            Run: (summary) => origin(summary, jobOf(summary)?.run),
             "#Default": (summary) => `version ${summary.version}`,
             "#Versions": (summary) => summary.versions,
           }}

@@ -4,7 +4,7 @@ import { api, unwrap, type Api, type Training } from "../api/client";
 import { isInBucket } from "../api/files";
 import { useAction, useQuery } from "../api/hooks";
 import { checkExtras, usePreparation } from "../api/preparations";
-import { saveStored, useStoredState } from "../api/storage";
+import { useStoredState } from "../api/storage";
 import { messageText } from "../messages";
 import {
   Bars,
@@ -23,6 +23,7 @@ import { BackboneSelect, PreparationProgress, TEXT_BACKBONE } from "../parts/pre
 import { Preview } from "../parts/preview";
 import { NO_RUN_TEXT, runFields, RunFields } from "../parts/run_details";
 import { FileFormatOptions, NodeSelect, TrainingOptions } from "../parts/training_options";
+import { backboneKey, columnsKey, optionsKey } from "../saved_form";
 import { link, number, rounded } from "../text";
 
 /** The options that affect how the table is read and described. */
@@ -242,8 +243,8 @@ function Validation({
 
 /** `id` is a stored file, as store:NAME@VERSION, or an s3:// URL. */
 export function TrainPage({ id }: { id: string }) {
-  const [overrides, setOverrides] = useStoredState<ColumnOptions>(`columns ${id}`, {});
-  const [options, setOptions] = useStoredState<Training>(`training options ${id}`, {});
+  const [overrides, setOverrides] = useStoredState<ColumnOptions>(columnsKey(id), {});
+  const [options, setOptions] = useStoredState<Training>(optionsKey(id), {});
   const { data, error, stale } = useQuery(
     () =>
       unwrap(
@@ -262,7 +263,7 @@ export function TrainPage({ id }: { id: string }) {
   if (data?.schema && !stale) lastGood.current = { schema: data.schema, histograms: data.histograms, overrides };
   const action = useAction();
   const preparation = usePreparation();
-  const [backbone, setBackbone] = useStoredState(`backbone ${id}`, "");
+  const [backbone, setBackbone] = useStoredState(backboneKey(id), "");
   const extras = useQuery(async () => (backbone ? checkExtras() : undefined), [backbone]);
   const [run, setRun] = useState(NO_RUN_TEXT);
   // A stable key makes a second click idempotent if the first response was lost.
@@ -302,7 +303,6 @@ export function TrainPage({ id }: { id: string }) {
     const { job_id } = await unwrap(
       api.POST("/api/v1/jobs", { body: { ...training, backbone: textBackbone || undefined } }),
     );
-    saveStored(`table of ${job_id}`, id);
     location.hash = link("jobs", job_id);
   };
   return (

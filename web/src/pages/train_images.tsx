@@ -4,7 +4,7 @@ import { api, unwrap, type Api, type Training } from "../api/client";
 import { useAction, useQuery } from "../api/hooks";
 import { extendImageSet, imagesByClass, skippedFiles, storedIdxImages, type ChosenFile } from "../api/image_sets";
 import { checkExtras, usePreparation } from "../api/preparations";
-import { saveStored, useStoredState } from "../api/storage";
+import { useStoredState } from "../api/storage";
 import { optionCaption } from "../form_text";
 import {
   Card,
@@ -141,7 +141,6 @@ export function TrainImagesPage({ id }: { id: string }) {
       validation_id: validation?.size ? `${id}validation/` : "",
     };
     const job = await unwrap(api.POST("/api/v1/jobs", { body }));
-    saveStored(`table of ${job.job_id}`, id);
     location.hash = link("jobs", job.job_id);
   };
   return (

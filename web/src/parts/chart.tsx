@@ -7,6 +7,12 @@ import { number, timeOfDay } from "../text";
 const colour = (name: string) => () => getComputedStyle(document.documentElement).getPropertyValue(name);
 const clockTime = (seconds: number) => timeOfDay(new Date(1000 * seconds).toISOString());
 const calendarDay = (seconds: number) => new Date(1000 * seconds).toISOString().slice(0, 10);
+const compact = new Intl.NumberFormat("en", { notation: "compact", maximumSignificantDigits: 7 });
+/** Formats a coordinate. One with four digits has no separator, because it may be a year. */
+const coordinate = (value: number) => (Math.abs(value) < 1e4 ? String(+value.toPrecision(6)) : number(value));
+/** Formats the ticks of an axis. Large ones are abbreviated, so that they leave space for its label. */
+const tickTexts = (all: number[], format: (value: number) => string) =>
+  all.map((value) => (all.some((other) => Math.abs(other) >= 1e5) ? compact.format(value) : format(value)));
 const WHOLE_STEPS = [1, 10, 100, 1e3, 1e4, 1e5].flatMap((power) => [power, 2 * power, 5 * power]);
 const PALETTE = ["--accent", "--orange", "--busy", "--purple", "--ink"];
 /** The number of series that can be told apart: each colour is used solid, then dashed. */
@@ -116,15 +122,16 @@ function optionsOf(props: Props): Omit<uPlot.Options, "width" | "height"> {
         label: x,
         size: 24,
         space: 50,
+        values: (_, all) => tickTexts(all, coordinate),
         ...(kind === "steps" && { incrs: WHOLE_STEPS }),
         ...(timeText && { space: 100, values: (_: uPlot, all: number[]) => all.map(timeText) }),
       },
-      { ...axis, label: y, size: kind === "unit" ? 34 : 60, values: (_, all) => all.map((value) => format(value)) },
+      { ...axis, label: y, size: kind === "unit" ? 34 : 60, values: (_, all) => tickTexts(all, format) },
     ],
     series: [
       {
         label: x,
-        value: (_, value) => (value == null ? "" : `at ${(timeText ?? number)(value)}`),
+        value: (_, value) => (value == null ? "" : `at ${(timeText ?? coordinate)(value)}`),
       },
       ...background.map(() => ({ class: "background", stroke: colour("--edge"), alpha: 0.4, points: { show: false } })),
       ...series.map(line),

@@ -11,6 +11,8 @@ import { useColumns } from "./try_it";
 
 /** With more classes or targets than this, the user chooses one. */
 const LINES_MAX = 5;
+/** The number of values that the server tries. */
+const VALUES_MAX = 20;
 
 function Plot({ of, outputs, hasClasses }: { of: Api["PartialDependence"]; outputs: number[]; hasClasses: boolean }) {
   const format = hasClasses ? percent : number;
@@ -64,7 +66,9 @@ export function Dependence({ version }: { version: string }) {
   );
   if (!model || !column) return null;
   const names = (data && data.outputs) || [];
-  const isSingle = model.positive_class !== null || names.length > LINES_MAX;
+  // Regression targets have different units, so they cannot share an axis.
+  const hasSeveralUnits = model.labels.length === 0 && names.length > 1;
+  const isSingle = model.positive_class !== null || hasSeveralUnits || names.length > LINES_MAX;
   const output = chosen.output ?? model.positive_class ?? names[0];
   const store = async (file: File) =>
     setChosen({ ...chosen, data_id: storeReference(await putFile(`to-evaluate/${file.name}`, file)) });
@@ -105,6 +109,9 @@ export function Dependence({ version }: { version: string }) {
           />
           <p class="hint">
             Averaged over {number(data.rows)} rows of {chosen.data_id ?? "the job's data"}.
+            {data.type === "category" &&
+              data.values.length === VALUES_MAX &&
+              ` These are its ${VALUES_MAX} most frequent categories.`}
           </p>
         </>
       )}

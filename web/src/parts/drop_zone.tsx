@@ -10,7 +10,8 @@ import { Card, ErrorMessage, FileButton, FilesButton, Warning } from "./basics";
 
 const ACCEPTED_LIMITS = "accepted limits of image training";
 
-export function DropZone() {
+/** A `compact` zone is one line without buttons. */
+export function DropZone({ compact = false }) {
   const { act, busy, error } = useAction();
   const [share, setShare] = useState(0);
   const [isOver, setOver] = useState(false);
@@ -65,13 +66,13 @@ export function DropZone() {
   });
   return (
     <>
-      <div class={isOver ? "drop over" : "drop"}>
-        <p class="verdict" role="status">
+      <div class={`drop${compact ? " compact" : ""}${isOver ? " over" : ""}`}>
+        <p class={compact ? "hint" : "verdict"} role="status">
           {!busy ? "Drop a table or folders of images here" : share < 1 ? "Uploading…" : "Parsing…"}
         </p>
         {busy ? (
           <progress aria-label="Upload" value={share} />
-        ) : (
+        ) : compact ? null : (
           <div class="row">
             <FileButton main text="Choose a file" onFile={upload} />
             <FilesButton folder text="Choose a folder of images" onFiles={uploadImages} />
@@ -79,7 +80,7 @@ export function DropZone() {
             <button onClick={openSample}>Use a sample data set</button>
           </div>
         )}
-        <p class="hint">
+        <p class="hint" hidden={compact}>
           Tables can be CSV (also compressed), xlsx, JSON Lines, Parquet or Arrow, with one row per example.
           <br />
           Numbers, categories, dates, text and missing values are supported.

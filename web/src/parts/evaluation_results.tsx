@@ -9,7 +9,7 @@ import {
   metricName,
   metricValue,
 } from "../metrics";
-import { fixed, number, percent } from "../text";
+import { counted, fixed, number, percent } from "../text";
 import { Card, KeyValues, Pager, Select, Table, Warning, useSlice } from "./basics";
 import { ConfusionMatrix, CurvePlots, ResidualPlot } from "./plots";
 
@@ -101,7 +101,10 @@ function Curves({ of }: Props) {
 function Details({ of, labels }: { of: Model; labels: string[] }) {
   const classes = useSlice(of.classes, 30);
   return (
-    <Card title={of.model} hint={of.threshold != null && `With its tuned threshold of ${number(of.threshold)}.`}>
+    <Card
+      title={`Errors of ${of.model}`}
+      hint={of.threshold != null && `With its tuned threshold of ${number(of.threshold)}.`}
+    >
       <Table
         name={`Classes of ${of.model}`}
         rows={classes.some}
@@ -141,11 +144,12 @@ function Details({ of, labels }: { of: Model; labels: string[] }) {
 export function EvaluationResults({ of }: Props) {
   const { models } = of;
   const hint = [
-    `On ${number(of.rows)}${of.weighted ? " weighted" : ""} rows${of.data && ` of ${of.data}`}.`,
+    `On ${counted(of.rows, of.weighted ? "weighted row" : "row")}${of.data && ` of ${of.data}`}.`,
     of.resamples > 0 && `The ranges are ${100 * of.confidence}% bootstrap intervals.`,
     of.resamples > 0 && of.resampled_by && `They resample whole groups by “${of.resampled_by}”.`,
     models.some(({ metrics }) => metrics.error?.lower === 0) && "With so few errors, they are too narrow.",
     models.length > 1 && `Differences are from ${models[0].model}; an interval that includes 0 may be due to chance.`,
+    "Each metric is compared with a constant prediction that suits it.",
     of.positive_class != null && `The positive class is “${of.positive_class}”.`,
   ];
   return (

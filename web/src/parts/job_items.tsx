@@ -3,8 +3,7 @@ import { useState } from "preact/hooks";
 import { api, jobParams, unwrap, type Api } from "../api/client";
 import { useAction, useQuery } from "../api/hooks";
 import { isIdxName, storedIdxImages } from "../api/image_sets";
-import { loadStored } from "../api/storage";
-import { baseName, link, number, percent, sentence } from "../text";
+import { baseName, dataName, link, number, percent, sentence } from "../text";
 import { Card, ErrorMessage, Form, Pager, Table, Warning } from "./basics";
 import { Progress } from "./progress";
 
@@ -115,7 +114,7 @@ export function MisclassifiedImages({ model }: { model: Api["ModelDetails"] }) {
   const { act, busy, error } = useAction();
   const [job, setJob] = useState<Api["JobAccepted"]>();
   const classifiesImages = model.backbone?.input === "image" && model.labels.length > 0;
-  const trainedOn = loadStored<string>(`table of ${model.job_id}`)?.replace(/^store:/, "") ?? `images/${model.model}/`;
+  const trainedOn = model.data.startsWith("store:") ? dataName(model.data) : `images/${model.model}/`;
   const { data: heldOut } = useQuery(async () => {
     const idxFiles = classifiesImages && model.job_id ? await storedIdxImages(trainedOn) : [];
     if (idxFiles.length) return idxFiles.find((name) => !baseName(name).startsWith("train"));

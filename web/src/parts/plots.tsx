@@ -17,6 +17,7 @@ export function ImportancePlot({ of, title = "Feature importance" }: { of: Api["
   const largest = of.columns[0]?.mean || 1;
   // All values get the decimal places that show three digits of the largest.
   const places = Math.min(12, Math.max(0, 2 - Math.floor(Math.log10(Math.abs(largest)))));
+  const text = (value: number) => (places > 0 ? fixed(value, places) : number(Math.round(value)));
   return (
     <Card
       title={title}
@@ -26,7 +27,7 @@ export function ImportancePlot({ of, title = "Feature importance" }: { of: Api["
         rows={shown.some.map(({ name, mean, sd }) => ({
           name,
           share: mean > 0 ? mean / largest : 0,
-          text: `${fixed(mean, places)} ± ${fixed(sd, places)}`,
+          text: `${text(mean)} ± ${text(sd)}`,
         }))}
       />
       <Pager {...shown} of="columns" />
@@ -106,7 +107,8 @@ export function ResidualPlot({ of }: { of: Api["Residuals"] }) {
       <p class="hint">
         {points.length === of.rows
           ? "One point per row."
-          : `${sample}, which ${of.has_extremes ? "includes" : "may omit"} the largest errors.`}
+          : `${sample}, which ${of.has_extremes ? "includes" : "may omit"} the largest errors.`}{" "}
+        Positions are rounded, so that they do not reveal a row.
       </p>
       <Chart kind="scatter" x="predicted" y="actual minus predicted" series={[{ name: "residuals", points }]} />
     </>

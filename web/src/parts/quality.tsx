@@ -108,8 +108,8 @@ export function Quality({ model }: Props) {
           <KeyValues
             of={{
               "Balanced accuracy": percent(balanced_accuracy),
-              "AUC (1 is best)": number(auc, 3),
-              "Log loss (0 is best)": number(log_loss, 3),
+              "AUC (1 is best)": number(auc),
+              "Log loss (0 is best)": number(log_loss),
               ...(model.positive_class != null && { "Positive class": model.positive_class }),
               ...measured("threshold", "f1", "mcc", "average_precision"),
             }}
@@ -122,18 +122,16 @@ export function Quality({ model }: Props) {
             Accuracy per label: <b>{percent(1 - hamming_loss)}</b>
           </p>
           <KeyValues
-            of={{ "All labels correct": percent(subset_accuracy), "Log loss (0 is best)": number(log_loss, 3) }}
+            of={{ "All labels correct": percent(subset_accuracy), "Log loss (0 is best)": number(log_loss) }}
           />
         </>
       )}
       {mae != null && hamming_loss == null && (
         <>
           <p>
-            Mean absolute error: <b>{number(mae, 3)}</b>
+            Mean absolute error: <b>{number(mae)}</b>
           </p>
-          <KeyValues
-            of={{ "Variance explained (R²)": percent(r2), RMSE: number(rmse), ...measured("rmsle", "mape") }}
-          />
+          <KeyValues of={{ "Variance explained (R²)": number(r2), RMSE: number(rmse), ...measured("rmsle", "mape") }} />
           <Residuals model={model} />
         </>
       )}

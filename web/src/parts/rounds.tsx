@@ -4,7 +4,7 @@ import { useQuery } from "../api/hooks";
 import { useNodeNames } from "../api/nodes";
 import { hasFits } from "../api/runs";
 import { metricValue, metricName } from "../metrics";
-import { capitalized, duration } from "../text";
+import { capitalized, counted, duration } from "../text";
 import { Card, Pager, Table, useSlice } from "./basics";
 import { candidateName } from "./leaderboard";
 
@@ -18,15 +18,18 @@ function Fits({ job }: { job: Job }) {
     const entry = entries.find((own) => own.candidate === candidate);
     return `${entry ? candidateName(entry) : `candidate ${candidate}`}, fold ${fold}`;
   };
+  const unscored = job.ended ? [] : job.fits;
+  const running = unscored.filter(({ fraction }) => fraction < 1);
+  const waiting = unscored.length - running.length;
   const rows = [
-    ...(job.ended ? [] : job.fits).map(({ fit, node, fraction }) => ({
+    ...running.map(({ fit, node, fraction }) => ({
       fit,
       node,
-      task: fraction < 1 ? "training" : "trained",
+      task: node ? "training" : "in progress",
       time: <progress aria-label={`Fit ${fit}`} value={fraction} />,
       score: "",
     })),
-    ...job.finished.flatMap(({ round, tasks, score }) =>
+    ...[...job.finished].reverse().flatMap(({ round, tasks, score }) =>
       tasks.map((task) => ({
         fit: round,
         node: task.node,
@@ -35,10 +38,10 @@ function Fits({ job }: { job: Job }) {
         score: metricValue(job.metric_name, score ?? undefined),
       })),
     ),
-  ].sort((a, b) => b.fit - a.fit);
+  ];
   const shown = useSlice(rows, PAGE_SIZE);
   return rows.length === 0 ? null : (
-    <Card title="Tasks" hint="Each task fits one candidate on one fold. The latest come first.">
+    <Card title="Tasks" hint="Each task fits one candidate on one fold. Running tasks come first, then the latest.">
       <Table
         name="Fits"
         rows={shown.some}
@@ -52,6 +55,7 @@ function Fits({ job }: { job: Job }) {
         }}
       />
       <Pager {...shown} of="tasks" />
+      {waiting > 0 && <p class="hint">Not listed: {counted(waiting, "finished fit")} that cannot be scored yet.</p>}
     </Card>
   );
 }

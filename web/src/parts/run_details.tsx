@@ -53,7 +53,7 @@ export function RunDetails({ job }: { job: Api["JobStatus"] }) {
   const facts = [
     dataName(run.data),
     job.training_rows > 0 && counted(job.training_rows, "row"),
-    !job.prediction && `${presetOf(run.options)} preset`,
+    !job.prediction && presetOf(run) && `${presetOf(run)} preset`,
     `${date(job.submitted)}${job.created_by && ` by ${job.created_by}`}`,
     run.name !== job.job_id && job.job_id,
   ];

@@ -2,7 +2,7 @@
 import type { ComponentChildren as Children } from "preact";
 import { useMemo } from "preact/hooks";
 import { useHistoryState } from "../api/storage";
-import { higherIsBetter, isPercentage, metricName, metricText, metricValue } from "../metrics";
+import { higherIsBetter, isPercentage, metricName, metricValue, shownMetric } from "../metrics";
 import { date, link, number } from "../text";
 import { Badge, Pager, Select, Table, Tags } from "./basics";
 import { SERIES_MAX } from "./chart";
@@ -168,6 +168,16 @@ export function RunName({ of: { name, href, created, creator, badges, tags = [] 
   );
 }
 
+/** Shows a selection metric with its name below it, so that it fits on a phone. */
+export function Score({ of }: { of: Record<string, number> }) {
+  const [metric, value] = shownMetric(of);
+  return (
+    <div class="score">
+      {metricValue(metric, value)} <small>{metricName(metric)}</small>
+    </div>
+  );
+}
+
 function Selection({ part, selected, onClear }: { part: string; selected: string[]; onClear: () => void }) {
   return (
     <>
@@ -233,7 +243,7 @@ export function RunList<Row>({ noun, part, rows, summarize, columns, empty }: Pr
         columns={{
           [noun]: (_, n) => nameCell(shown[n]),
           [`#${isMetric(sort) ? metricName(sort) : "Score"}`]: (_, n) =>
-            isMetric(sort) ? metricValue(sort, valueOf(shown[n], sort)) : metricText(shown[n].metric),
+            isMetric(sort) ? metricValue(sort, valueOf(shown[n], sort)) : <Score of={shown[n].metric} />,
           ...columns,
         }}
       />
