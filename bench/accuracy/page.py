@@ -14,7 +14,7 @@ LADDER = {"fast": "gradmill --preset fast", "default": "gradmill", "accurate": "
           "best": "gradmill --preset best"}
 # The systems in the summary and the plot.
 COMPARED = {**LADDER, "h2o": "H2O-3 AutoML (one minute)", "autogluon": "AutoGluon", "catboost-defaults": "CatBoost (defaults)",
-            "catboost": "CatBoost", "xgboost": "XGBoost", "lightgbm": "LightGBM",
+            "catboost": "CatBoost (early stopping)", "xgboost": "XGBoost", "lightgbm": "LightGBM",
             "recorded-autogluon": "AutoGluon †", "recorded-catboost": "CatBoost (defaults) †",
             "tabarena-autogluon": "AutoGluon \"best\" (TabArena) †",
             "tabarena-realmlp": "RealMLP, tuned ensemble (TabArena) †", "tabarena-tabm": "TabM (TabArena) †",

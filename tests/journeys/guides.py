@@ -70,6 +70,7 @@ import pandas as pd
 frame = pd.read_csv("data/penguins/penguins.csv")
 labels = y = frame.pop("species")
 new_rows = frame[:5]
+test_frame, test_labels = frame[::3], labels[::3]
 X = frame.select_dtypes("number").apply(lambda column: (column - column.mean()) / column.std()).fillna(0).to_numpy()
 """)
 
