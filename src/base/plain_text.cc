@@ -111,6 +111,9 @@ bool starts_with_escape_sequence(std::string_view text) {
 enum class Escaping { kLine, kLines, kValue };
 
 std::string escape_text(std::string_view text, Escaping mode) {
+  if (std::ranges::all_of(text, [](char c) { return c >= ' ' && c <= '~' && c != '\\'; })) {
+    return std::string(text);
+  }
   std::string result;
   result.reserve(text.size());
   for (std::int32_t previous = 0; !text.empty();) {

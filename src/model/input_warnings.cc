@@ -205,6 +205,12 @@ std::optional<Diagnostic> bare_percentage_warning(const auto& column,
   return std::nullopt;
 }
 
+/// Returns whether most_specific_warning() can concern only the column's missing values.
+bool is_plain_number(const table::EncodedColumn& known, const table::Header& header) {
+  const auto* const number = std::get_if<table::NumericInput>(&known.input);
+  return number != nullptr && number->date_format.empty() && !header.units.contains(known.name);
+}
+
 std::optional<Diagnostic> notation_warning(const auto& column,
                                            const table::EncodedColumn& known,
                                            const table::Header& header) {
@@ -302,6 +308,10 @@ Diagnostics Signature::input_warnings(const table::CellRows& rows,
   }
   std::vector<table::Cell> cells(row_starts.size());
   for (std::size_t k = 0; k < columns.size() && warnings.size() < kInputWarningsMax; ++k) {
+    if (k < counts.columns.size() && counts.columns[k][InputCounts::kMissing] == 0 &&
+        is_plain_number(columns[k], encoder.header())) {
+      continue;
+    }
     std::ranges::transform(row_starts, cells.begin(), [k](const auto* row) { return row[k]; });
     const RecordColumn column = {columns[k].name, cells, rows.texts};
     if (auto warning = most_specific_warning(column, columns[k], encoder.header())) {

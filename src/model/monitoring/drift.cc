@@ -16,14 +16,14 @@ namespace {
 using Histogram = InputCounts::Column;
 
 double total_of(const Histogram& counts) {
-  return std::accumulate(counts.begin(), counts.end(), 0.0);
+  return static_cast<double>(std::reduce(counts.begin(), counts.end()));
 }
 
 double psi_term(double expected, double actual) {
   constexpr double kShareMin = 0.001;
   expected = std::max(expected, kShareMin);
   actual = std::max(actual, kShareMin);
-  return (actual - expected) * std::log(actual / expected);
+  return actual == expected ? 0 : (actual - expected) * std::log(actual / expected);
 }
 
 /// Tests whether two histograms come from one distribution, at a level of about 1e-6. A server
@@ -86,13 +86,16 @@ std::optional<Drift> find_drift(const ColumnProfile& usual,
   if (drift.psi <= kPsiMin || !differs_significantly(reference, actual)) {
     return std::nullopt;
   }
+  const double reference_rows = total_of(reference);
+  double largest_term = 0;
   for (std::size_t kind = 0; kind < actual.size(); ++kind) {
     const Drift own = {drift.psi,
                        kind,
-                       static_cast<double>(reference[kind]) / total_of(reference),
+                       static_cast<double>(reference[kind]) / reference_rows,
                        static_cast<double>(actual[kind]) / rows};
-    if (own.actual > own.expected &&
-        psi_term(own.expected, own.actual) > psi_term(drift.expected, drift.actual)) {
+    if (const double term = own.actual > own.expected ? psi_term(own.expected, own.actual) : 0;
+        term > largest_term) {
+      largest_term = term;
       drift = own;
     }
   }

@@ -136,7 +136,9 @@ table::Cell cell_in(const json& value,
 [[gnu::flatten]] table::CellRows rows_in(const json& rows, const table::Encoder& encoder) {
   check_shape(rows, encoder.columns());
   table::CellRows all;
-  all.cells.reserve(encoder.columns().size());
+  // The rows may still turn out to lack their cells, so the reservation is limited.
+  constexpr std::size_t kReservedCellsMax = 65536;
+  all.cells.reserve(std::min(rows.size() * encoder.columns().size(), kReservedCellsMax));
   for (std::size_t n = 0; n < rows.size(); ++n) {
     add_cells(rows[n], n, encoder, all);
   }
