@@ -60,6 +60,7 @@ class ModelRunner {
  public:
   ModelRunner(const PredictRequest& request, CoordinatorClient& link, const Console& console)
       : link_(link),
+        keeps_file_(is_between_buckets(request)),
         coverage_(request.rows.interval),
         options_{.threads = usable_processors(), .stop = console.stop} {
     if (const std::optional<std::string> file =
@@ -97,7 +98,7 @@ class ModelRunner {
   [[nodiscard]] bool uses_nodes() const {
     return dynamic_cast<const ClusterModel*>(loaded_.get()) != nullptr;
   }
-  /// Unset if the model is not run in this process.
+  /// Set only if the model runs in this process, and the request is_between_buckets().
   [[nodiscard]] const std::optional<formats::ModelFile>& file() const { return file_; }
   [[nodiscard]] const ServedModel& model() const { return model_; }
   [[nodiscard]] const model::Signature& signature() const { return loaded_->signature(); }
@@ -141,7 +142,9 @@ class ModelRunner {
     if (coverage_) {
       intervals_.emplace(file, *coverage_);
     }
-    file_ = file;
+    if (keeps_file_) {
+      file_ = file;
+    }
     model_.has_encoder = file.metadata.contains("encoder");
     loaded_ = model::load_model(file, reference_of(model_), model::Probabilities::kAll);
     model_.labels = signature().labels;
@@ -153,6 +156,7 @@ class ModelRunner {
   }
 
   CoordinatorClient& link_;
+  bool keeps_file_;
   std::optional<double> coverage_;
   std::optional<evaluation::PredictionIntervals> intervals_;
   ServedModel model_;
