@@ -22,7 +22,7 @@ import { RoundsAndTasks } from "../parts/rounds";
 import { RunDetails } from "../parts/run_details";
 import { Timeline } from "../parts/timeline";
 import { predictionText, TryIt } from "../parts/try_it";
-import { adoptForm } from "../saved_form";
+import { adoptForm, formOf } from "../saved_form";
 import { duration, link, number, percent, timeOfDay, words } from "../text";
 
 type Job = Api["JobStatus"];
@@ -45,8 +45,7 @@ function Controls({ job }: Props) {
     );
   const isPaused = job.state === "paused";
   const hasModel = job.ended && job.finished.some((round) => round.validation_error != null);
-  const { data } = job.run;
-  const mayRetrain = job.ended && !job.prediction && (data.startsWith("store:") || isInBucket(data));
+  const form = job.ended && !job.prediction && formOf(job.run.data);
   return (
     <>
       {hasModel && (
@@ -54,8 +53,8 @@ function Controls({ job }: Props) {
           {job.state === "succeeded" ? "Download model" : "Download partial model"}
         </a>
       )}
-      {mayRetrain && (
-        <a class="button" href={link("train", data)} onClick={() => adoptForm(job)}>
+      {form && (
+        <a class="button" href={link("train", form)} onClick={() => adoptForm(job)}>
           Edit and retrain
         </a>
       )}

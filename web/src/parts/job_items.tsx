@@ -3,6 +3,7 @@ import { useState } from "preact/hooks";
 import { api, jobParams, unwrap, type Api } from "../api/client";
 import { useAction, useQuery } from "../api/hooks";
 import { isIdxName, storedIdxImages } from "../api/image_sets";
+import { formOf } from "../saved_form";
 import { baseName, dataName, link, number, percent, sentence } from "../text";
 import { Card, ErrorMessage, Form, Pager, Table, Warning } from "./basics";
 import { Progress } from "./progress";
@@ -114,7 +115,7 @@ export function MisclassifiedImages({ model }: { model: Api["ModelDetails"] }) {
   const { act, busy, error } = useAction();
   const [job, setJob] = useState<Api["JobAccepted"]>();
   const classifiesImages = model.backbone?.input === "image" && model.labels.length > 0;
-  const trainedOn = model.data.startsWith("store:") ? dataName(model.data) : `images/${model.model}/`;
+  const trainedOn = dataName(formOf(model.data) ?? `images/${model.model}/`);
   const { data: heldOut } = useQuery(async () => {
     const idxFiles = classifiesImages && model.job_id ? await storedIdxImages(trainedOn) : [];
     if (idxFiles.length) return idxFiles.find((name) => !baseName(name).startsWith("train"));
