@@ -90,8 +90,8 @@ declare -A allowed=(
   [serving/model_server]="serving/rest serving/rest/inference model model/exchange model/formats model/monitoring
                           net/http net/rpc protocol wire"
   [serving/rest]="net/http net/rpc pipeline/options protocol wire"
-  [serving/rest/inference]="serving/rest base/formats model model/evaluation model/exchange net/http net/rpc
-                            pipeline/predict protocol table/* wire"
+  [serving/rest/inference]="serving/rest base/formats model model/evaluation model/exchange model/monitoring
+                            net/http net/rpc pipeline/predict protocol table/* wire"
 
   [$c]="$c/access $c/adapter $c/api $c/autoscale $c/command_line $c/election $c/service $c/serving $c/store base/formats
         base/program blob ml/kernel net/faults net/pki net/rpc"
