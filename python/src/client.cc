@@ -62,12 +62,7 @@ TrainResult train_images_remotely(const Client& client,
   });
 }
 
-}  // namespace
-
-void bind_client(nb::module_& module) {
-  module.def("login_coordinators", login_coordinators);
-  module.def("own_coordinator", own_coordinator);
-
+void bind_options_and_results(nb::module_& module) {
   nb::class_<ClientOptions>(module, "ClientOptions")
       .def(nb::init<>())
       .def_rw("coordinators", &ClientOptions::coordinators)
@@ -101,6 +96,14 @@ void bind_client(nb::module_& module) {
   nb::class_<AcceptedJob>(module, "AcceptedJob")
       .def_ro("id", &AcceptedJob::id)
       .def_ro("warnings", &AcceptedJob::warnings);
+}
+
+}  // namespace
+
+void bind_client(nb::module_& module) {
+  module.def("login_coordinators", login_coordinators);
+  module.def("own_coordinator", own_coordinator);
+  bind_options_and_results(module);
 
   nb::class_<Client>(module, "Client")
       .def(nb::init<ClientOptions>())

@@ -148,7 +148,7 @@ bool BlobCache::is_intact(const SharedBytes& bytes) {
   return holder == nullptr || !holder->file_checksum || holder->file_checksum == checksum(*bytes);
 }
 
-const SharedBytes& BlobCache::content_of(const SharedBytes& bytes) {
+SharedBytes BlobCache::content_of(const SharedBytes& bytes) {
   const auto* const holder = std::get_deleter<Holder>(bytes);
   return holder == nullptr ? bytes : holder->content;
 }

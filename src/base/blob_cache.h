@@ -56,7 +56,7 @@ class BlobCache {
   /// Returns false if a cache has put `bytes` on disk and their checksum has changed since.
   [[nodiscard]] static bool is_intact(const SharedBytes& bytes);
   /// Returns the string or mapping behind bytes that a cache holds, and other bytes unchanged.
-  [[nodiscard]] static const SharedBytes& content_of(const SharedBytes& bytes);
+  [[nodiscard]] static SharedBytes content_of(const SharedBytes& bytes);
 
   [[nodiscard]] std::uint64_t disk_capacity() const noexcept { return options_.disk_bytes; }
   /// The bytes in use per tier, including reservations.

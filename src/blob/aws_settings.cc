@@ -198,9 +198,9 @@ std::string first_variable(const Environment& environment,
 }
 
 CredentialSource find_credentials(const Environment& environment, const Profile& profile) {
-  const AwsCredentials given = {first_variable(environment, {"AWS_ACCESS_KEY_ID"}),
-                                first_variable(environment, {"AWS_SECRET_ACCESS_KEY"}),
-                                first_variable(environment, {"AWS_SESSION_TOKEN"})};
+  AwsCredentials given = {first_variable(environment, {"AWS_ACCESS_KEY_ID"}),
+                          first_variable(environment, {"AWS_SECRET_ACCESS_KEY"}),
+                          first_variable(environment, {"AWS_SESSION_TOKEN"})};
   require_input(given.access_key_id.empty() == given.secret_access_key.empty(),
                 "set both AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or neither");
   if (!given.access_key_id.empty()) {

@@ -83,7 +83,7 @@ int complete(const program::Completion& request) {
 
 int run_request(const Request& request) {
   const CommonRequest& common =
-      std::visit([](const CommonRequest& base) -> const CommonRequest& { return base; }, request);
+      *std::visit([](const CommonRequest& base) { return &base; }, request);
   // A closed terminal must not lose a training's progress. A server handles SIGHUP itself.
   const bool stops_on_hangup =
       std::holds_alternative<TrainRequest>(request) && !program::is_sighup_ignored();

@@ -216,7 +216,7 @@ Address address_from(const std::string& host, std::int32_t port) {
   return {host, number};
 }
 
-const std::string& call_from(const std::string& call_id) {
+std::string call_from(const std::string& call_id) {
   constexpr std::size_t kBytesMax = 64;
   const bool is_plain = std::all_of(call_id.begin(), call_id.end(), [](char character) {
     return character > ' ' && character < '\x7f';

@@ -39,7 +39,7 @@ namespace gradmill::wire {
 [[nodiscard]] gradmill::Fence fence_from(const Fence& fence);
 
 /// Validates an idempotency key.
-[[nodiscard]] const std::string& call_from(const std::string& call_id);
+[[nodiscard]] std::string call_from(const std::string& call_id);
 
 /// Converts a Thrift integer, which must be in the range of `To`.
 template <class To, class From>

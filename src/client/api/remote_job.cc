@@ -41,8 +41,6 @@ void report_wait(const ClientOptions& options, const wire::JobStatus& status) {
   }
 }
 
-}  // namespace
-
 void check_succeeded(const wire::JobStatus& status) {
   if (status.reason == kInvalidInputReason || status.reason == "diverged") {
     throw wire::job_error(status);
@@ -53,6 +51,8 @@ void check_succeeded(const wire::JobStatus& status) {
         fmt::format("job {} {}: {}", status.job_id, wire::enum_name(status.state), status.message));
   }
 }
+
+}  // namespace
 
 wire::JobStatus await_job_end(CoordinatorClient& link,
                               const ClientOptions& options,

@@ -65,17 +65,20 @@ Submission prediction_submission(const PredictFileRequest& request,
   return {std::move(job.specification), std::move(job.blobs), std::move(options)};
 }
 
-/// Reads and shards the input of a job, and prints the warnings about it. `paths` are copies of the
-/// files `stored`, if there are any.
+struct InputFiles {
+  std::vector<std::string> paths;
+  std::vector<FileRef> stored;  ///< The files of which `paths` are copies, if there are any.
+};
+
+/// Reads and shards the input of a job, and prints the warnings about it.
 Submission prepare_prediction(const PredictFileRequest& request,
-                              const std::vector<std::string>& paths,
-                              std::vector<FileRef> stored,
+                              InputFiles files,
                               const ServedModel& model,
                               bool embeds,
                               CoordinatorClient& link,
                               const Console& console) {
   const InputArguments arguments = {
-      paths, request.items, request.rows, request.output, request.labelled};
+      files.paths, request.items, request.rows, request.output, request.labelled};
   PredictionPlan plan = {embeds ? as_embedder(model) : model, request.batch_rows.value_or(0)};
   const StoredOutput output = stored_output_of(request, plan.model);
   const model::Signature signature = fetch_signature(link, model, arguments);
@@ -83,10 +86,10 @@ Submission prepare_prediction(const PredictFileRequest& request,
   plan.labelled = should_score(arguments, input, plan.model);
   pipeline::PredictionJob job = pipeline::make_prediction_job(input, signature, std::move(plan));
   console.warn(job.warnings);
-  for (const std::string& path : paths) {
-    drop_unread_files(stored, console.label_paths(path), path, model, input);
+  for (const std::string& path : files.paths) {
+    drop_unread_files(files.stored, console.label_paths(path), path, model, input);
   }
-  job.inputs = std::move(stored);
+  job.inputs = std::move(files.stored);
   return prediction_submission(request, output, std::move(job));
 }
 
@@ -108,7 +111,7 @@ Submission prepare_file_prediction(const PredictFileRequest& request,
   with_staged_inputs(
       {&path}, link, console, [&](const Console& labelled, const std::vector<FileRef>& inputs) {
         submission =
-            prepare_prediction(request, {path}, inputs, model, /*embeds=*/false, link, labelled);
+            prepare_prediction(request, {{path}, inputs}, model, /*embeds=*/false, link, labelled);
       });
   return submission;
 }
@@ -261,7 +264,7 @@ int run_embedding_job(const EmbedRequest& request,
   job.items = request.items;
   const ServedModel model = resolve_served_model(link, request.model, console);
   const Submission submission = prepare_prediction(
-      job, request.paths, request.stored_inputs, model, /*embeds=*/true, link, console);
+      job, {request.paths, request.stored_inputs}, model, /*embeds=*/true, link, console);
   submit(link, job.job, submission);
   return follow_and_save(job, submission, link, console);
 }

@@ -343,6 +343,7 @@ class TrainCommand {
         "the coordinator lacks the extra for this format, so the data is read here");
     link_.call(&Service::deleteJob, [&](auto& rpc_request) { rpc_request.job_id = request_.job; });
     std::vector<std::string*> paths;
+    paths.reserve(request_.tables.size());
     for (std::string& path : request_.tables) {
       paths.push_back(&path);
     }

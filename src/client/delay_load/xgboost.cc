@@ -36,6 +36,7 @@ int XGProxyDMatrixSetDataDense(DMatrixHandle handle, const char* c_interface_str
   return call_original<XGProxyDMatrixSetDataDense>(__func__, handle, c_interface_str);
 }
 
+// NOLINTNEXTLINE(readability-function-size): XGBoost fixes the parameters
 int XGQuantileDMatrixCreateFromCallback(DataIterHandle iter,
                                         DMatrixHandle proxy,
                                         DataIterHandle ref,

@@ -114,7 +114,7 @@ std::optional<std::filesystem::path> write_model_to_temp(const formats::ModelFil
   if (failure || ::mkdtemp(directory.data()) == nullptr) {
     return std::nullopt;
   }
-  const std::string path = directory + "/model.safetensors";
+  std::string path = directory + "/model.safetensors";
   try {
     exchange::write_model_file(path, model);
     return path;

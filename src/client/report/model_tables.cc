@@ -184,8 +184,9 @@ Properties properties_of(const wire::ModelDetails& model) {
     all.emplace_back("training rows", std::to_string(model.training_rows));
   }
   std::vector<std::string> options;
+  options.reserve(model.options.size());
   for (const auto& [name, value] : model.options) {
-    options.push_back(name + ' ' + value);
+    options.push_back(fmt::format("{} {}", name, value));
   }
   if (!options.empty()) {
     all.emplace_back("options", joined(options));

@@ -27,6 +27,7 @@ using Signature = std::unique_ptr<ECDSA_SIG, openssl::Free<&ECDSA_SIG_free>>;
 
 // OpenSSL encodes a signature in DER. ES256 concatenates its two numbers (RFC 7518, section 3.4).
 constexpr int kScalarBytes = 32;
+constexpr std::size_t kSignatureBytes = std::size_t{2} * kScalarBytes;
 constexpr std::size_t kDerSignatureBytesMax = 72;
 
 const unsigned char* bytes_in(std::string_view text) {
@@ -75,7 +76,7 @@ std::string signature_from_der(std::span<const unsigned char> der) {
   const unsigned char* start = der.data();
   const Signature parsed(d2i_ECDSA_SIG(nullptr, &start, std::ssize(der)));
   require_memory(parsed != nullptr);
-  std::string signature(2 * kScalarBytes, '\0');
+  std::string signature(kSignatureBytes, '\0');
   auto* const to = reinterpret_cast<unsigned char*>(signature.data());
   BN_bn2binpad(ECDSA_SIG_get0_r(parsed.get()), to, kScalarBytes);
   BN_bn2binpad(ECDSA_SIG_get0_s(parsed.get()), to + kScalarBytes, kScalarBytes);
@@ -147,7 +148,7 @@ std::optional<Claims> SigningKey::verify(const std::string& token) const {
     return std::nullopt;
   }
   const std::string signature = from_base64url(std::string_view(token).substr(text.size() + 1));
-  if (signature.size() != 2 * kScalarBytes) {
+  if (signature.size() != kSignatureBytes) {
     return std::nullopt;
   }
   const std::vector<unsigned char> der = signature_to_der(signature);

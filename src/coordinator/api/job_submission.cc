@@ -53,6 +53,7 @@ void submit_job(Coordinator& coordinator,
 
 std::vector<std::string> names_in(const table::Table& table) {
   std::vector<std::string> names;
+  names.reserve(table.columns.size());
   for (const table::Column& column : table.columns) {
     names.push_back(column.name);
   }

@@ -109,6 +109,7 @@ std::vector<std::uint64_t> checked_rows(const JobSpecification& specification,
   const ml::LearnerPtr learner = specification.learner();
   const std::uint32_t classes = learner->problem().outputs;
   std::vector<std::uint64_t> rows;
+  rows.reserve(specification.shards.size());
   for (const BlobRef& shard : specification.shards) {
     rows.push_back(checked_rows(
         fmt::format("shard {}", rows.size() + 1), shard, learner->problem(), classes, load));

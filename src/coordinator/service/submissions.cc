@@ -228,10 +228,7 @@ std::vector<Digest> Submissions::submit(const std::string& id,
   SharedScheduler::Lock lock;
   try {
     JobAdded submission = admit(id, shared);
-    check_buckets(specification, options.output);
-    if (const PredictionPlan* const plan = specification.prediction()) {
-      check_output_support(options.output, *plan, blobs_);
-    }
+    check_inputs_and_output(specification, options.output);
     submission.options = options;
     if (options.more_inputs) {
       submission.options.more_input_count =
@@ -263,7 +260,8 @@ std::vector<Digest> Submissions::submit(const std::string& id,
   return {};
 }
 
-void Submissions::check_buckets(const JobSpecification& specification, const StoredOutput& output) {
+void Submissions::check_inputs_and_output(const JobSpecification& specification,
+                                          const StoredOutput& output) {
   const pipeline::BucketUse use =
       pipeline::bucket_use(specification, std::bind_front(&BlobRepository::get, &blobs_));
   for (const std::string& url : use.read) {
@@ -276,6 +274,9 @@ void Submissions::check_buckets(const JobSpecification& specification, const Sto
   if (!written.empty()) {
     buckets_.check_write(written);
     check_empty_prefix(buckets_, written);
+  }
+  if (plan != nullptr) {
+    check_output_support(output, *plan, blobs_);
   }
 }
 
@@ -366,15 +367,15 @@ std::vector<Digest> Submissions::unreadable(const std::vector<BlobRef>& refs) {
 }
 
 void Submissions::check_job_limit() const {
-  if (const std::size_t jobs = scheduler_->unfinished_jobs(); jobs >= jobs_max_) {
+  if (const std::size_t jobs = scheduler_->unfinished_jobs(); jobs >= limits_.unfinished) {
     throw Error(ErrorCode::kUnavailable,
                 fmt::format("the coordinator has reached its job limit: {} are unfinished, and its "
                             "--max-jobs is {}",
                             jobs,
-                            jobs_max_));
+                            limits_.unfinished));
   }
   if (const std::size_t jobs = scheduler_->unfetched_jobs(TimePoint::clock::now());
-      jobs >= unfetched_max_) {
+      jobs >= limits_.unfetched) {
     // Like an exceeded quota, this lasts until a user acts, so clients must not retry.
     throw Error(ErrorCode::kNotAllowed,
                 fmt::format("the coordinator keeps {} unfetched results, and its --max-unfetched "
@@ -382,7 +383,7 @@ void Submissions::check_job_limit() const {
                             "results were downloaded over HTTP, or run gradmill gc "
                             "--discard-unfetched TIME",
                             jobs,
-                            unfetched_max_));
+                            limits_.unfetched));
   }
 }
 

@@ -20,22 +20,24 @@ namespace gradmill::coordinator {
 /// Thread-safe. See DurableCalls for `call` and for durability.
 class Submissions {
  public:
-  /// `jobs_max` limits the unfinished jobs, and `unfetched_max` those that are kept for their
-  /// results. The other arguments must outlive this object.
+  struct Limits {
+    std::uint32_t unfinished = 0;
+    std::uint32_t unfetched = 0;  ///< Jobs that are kept for their results.
+  };
+
+  /// The references must outlive this object.
   Submissions(SharedScheduler& scheduler,
               DurableCalls& calls,
               BlobRepository& blobs,
               AllowedBuckets& buckets,
               DurableRegistry& models,
-              std::uint32_t jobs_max,
-              std::uint32_t unfetched_max)
+              Limits limits)
       : scheduler_(scheduler),
         calls_(calls),
         blobs_(blobs),
         buckets_(buckets),
         durable_registry_(models),
-        jobs_max_(jobs_max),
-        unfetched_max_(unfetched_max) {}
+        limits_(limits) {}
 
   /// Queues a job durably and returns an empty list, or returns the blobs to upload first.
   /// Resubmitting an identical job, or retrying a `call`, has no effect.
@@ -68,7 +70,8 @@ class Submissions {
   /// Checks the job's model and data; see admit_job().
   [[nodiscard]] JobAdded admit(const std::string& id,
                                const std::shared_ptr<const JobSpecification>& specification);
-  void check_buckets(const JobSpecification& specification, const StoredOutput& output);
+  /// Checks what a job reads and writes outside the cluster's blobs.
+  void check_inputs_and_output(const JobSpecification& specification, const StoredOutput& output);
   /// Throws Error(kUnavailable) at either job limit. Requires the lock.
   void check_job_limit() const;
   /// Returns the blobs whose stored copy is missing or corrupt. Uploading them again repairs them.
@@ -82,8 +85,7 @@ class Submissions {
   BlobRepository& blobs_;
   AllowedBuckets& buckets_;
   DurableRegistry& durable_registry_;
-  const std::uint32_t jobs_max_;
-  const std::uint32_t unfetched_max_;
+  const Limits limits_;
   KeyedMutex<std::string> ids_;
 };
 

@@ -100,11 +100,13 @@ void TaskTransfers::send(const std::vector<Blob>& inputs, std::uint64_t since) {
     std::map<Digest, Blob> batch;
     const auto flush = [&] {
       std::vector<Digest> digests;
+      digests.reserve(batch.size());
       for (const auto& [digest, input] : batch) {
         digests.push_back(digest);
       }
       uploads_.upload(std::move(digests), since, [&](const std::vector<Digest>& claimed) {
         std::vector<Blob> blobs;
+        blobs.reserve(claimed.size());
         for (const Digest& digest : claimed) {
           blobs.push_back(batch.at(digest));
         }

@@ -44,6 +44,7 @@ class CrossSearch {
     }
     const std::vector<std::size_t> paired = paired_keys();
     std::vector<ScoredCross> beam;
+    beam.reserve(paired.size());
     for (const std::size_t key : paired) {
       beam.push_back({{key}});
     }

@@ -229,6 +229,7 @@ std::vector<double> stored_importances(const formats::ModelFile& model,
     by_name[column.at("name").get<std::string>()] = column.at("mean").get<double>();
   }
   std::vector<double> means;
+  means.reserve(columns.size());
   for (const std::string& name : columns) {
     means.push_back(by_name[name.substr(0, kNameBytesMax)]);
   }

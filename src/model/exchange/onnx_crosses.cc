@@ -72,8 +72,8 @@ std::string add_cross_inputs(OnnxGraph& graph,
         continue;
       }
       const std::string radix = graph.list(name + ".levels", std::vector<std::int64_t>{key.levels});
-      cell = graph.node(
-          "Add", name + ".cell", {graph.node("Mul", name + ".shifted", {cell, radix}), level});
+      const std::string shifted = graph.node("Mul", name + ".shifted", {cell, radix});
+      cell = graph.node("Add", name + ".cell", {shifted, level});
     }
     const std::string row =
         graph.look_up_ids(cell, cells.empty() ? std::vector<std::int64_t>{-1} : cells);

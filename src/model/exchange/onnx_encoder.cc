@@ -237,6 +237,7 @@ class FeatureNodes {
       x = floor(with("Div", name + ".days", x, kSecondsPerDay));
     }
     std::vector<std::int64_t> keys;
+    keys.reserve(column.input->codes.size());
     for (const double code : column.input->codes) {
       keys.push_back(static_cast<std::int64_t>(std::clamp(code, -kIntegerMax, kIntegerMax)));
     }

@@ -48,6 +48,7 @@ Rows numeric_grid(const table::Column& column,
   if (grid.size() > points) {
     const auto percentiles = [&](const std::vector<Value>& of) {
       std::vector<Value> chosen;
+      chosen.reserve(points);
       for (std::size_t n = 0; n < points; ++n) {
         chosen.push_back(of[(of.size() - 1) * (18 * n + points - 1) / (20 * (points - 1))]);
       }

@@ -303,6 +303,7 @@ SharedBytes encode_model_file(const ModelFile& model) {
 
 std::vector<std::string> numbered_labels(std::uint32_t classes) {
   std::vector<std::string> labels;
+  labels.reserve(classes);
   for (std::uint32_t label = 0; label < classes; ++label) {
     labels.push_back(std::to_string(label));
   }

@@ -122,7 +122,8 @@ class Connection final : public Exchange {
     // eviction by trickling bytes (a Slowloris attack).
     socket_.set_deadline(Clock::now() + limits_.frame, limits_.abort.get());
     for (std::size_t bytes = 0; !parser_->is_header_done();) {
-      if ((bytes += parse_some()) > kRequestHeaderBytesMax) {
+      bytes += parse_some();
+      if (bytes > kRequestHeaderBytesMax) {
         throw headers_too_large();
       }
     }

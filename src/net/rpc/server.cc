@@ -57,8 +57,6 @@ void warn_of_refusal() noexcept {
   }
 }
 
-}  // namespace
-
 ApplicationProtocol make_thrift_protocol(
     std::shared_ptr<apache::thrift::TProcessorFactory> handlers, const CallFaults& faults) {
   const auto serve = [handlers = std::move(handlers), faults](
@@ -81,6 +79,8 @@ ApplicationProtocol make_thrift_protocol(
   };
   return {serve, refuse};
 }
+
+}  // namespace
 
 // One client connection. The accepting thread creates it and a dedicated thread runs it. The
 // handler is created only after the TLS handshake has succeeded.

@@ -110,7 +110,7 @@ std::string reason_of(int verify_result, const X509* certificate, const TlsFiles
 void check_acceptable(SSL_CTX* context, X509* certificate, const TlsFiles& files) {
   const openssl::StoreContext verifier(X509_STORE_CTX_new());
   STACK_OF(X509)* chain = nullptr;
-  SSL_CTX_get0_chain_certs(context, &chain);
+  SSL_CTX_get0_chain_certs(context, static_cast<void*>(&chain));
   if (verifier == nullptr ||
       X509_STORE_CTX_init(verifier.get(), SSL_CTX_get_cert_store(context), certificate, chain) !=
           1) {

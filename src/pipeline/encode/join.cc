@@ -226,6 +226,7 @@ class Join {
 
   void join_in_tasks() {
     std::vector<StageCall> calls;
+    calls.reserve(groups_.size());
     for (const ShardGroup& group : groups_) {
       calls.push_back({job::stage_input("join", encode_binary(group.request), group.stripes()),
                        size_of(group)});

@@ -220,6 +220,7 @@ class PartitionEncoder {
     constexpr std::size_t kBlockRows = 4096;
     const std::size_t width = signature_.encoder.features();
     std::vector<const table::Column*> embedded;
+    embedded.reserve(rule_.text_columns.size());
     for (const std::string& name : rule_.text_columns) {
       embedded.push_back(&column(name));
     }

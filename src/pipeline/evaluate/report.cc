@@ -311,6 +311,7 @@ ReportJson evaluation_report(const Comparison& comparison,
       {"groups", ReportJson::array()},
       {"warnings", ReportJson::array()}};
   std::vector<std::string> groups;
+  groups.reserve(comparison.groups.size());
   for (const auto& group : comparison.groups) {
     groups.push_back(group.first);
   }

@@ -266,6 +266,11 @@ std::vector<Option> recipe_rows() {
        .is_for_cnns = true,
        .scopes = {&scope::kSingleLabel, &scope::kClassification, &scope::kMiniBatch},
        .store = store_class_weights},
+  };
+}
+
+std::vector<Option> candidate_rows() {
+  return {
       {.name = "budget",
        .type = OptionType::kDuration,
        .range = {1, kMillisecondsMax},
@@ -515,6 +520,7 @@ std::vector<Option> all_rows() {
   add(kColumnOptions, column_rows());
   add(kFileOptions, file_format_rows());
   add("Training", recipe_rows());
+  add("Training", candidate_rows());
   add("Model", model_rows());
   add("Images", image_rows());
   add("Rounds", round_rows());

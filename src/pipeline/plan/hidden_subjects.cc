@@ -93,7 +93,7 @@ class SubjectSearch {
     }
   }
 
-  HiddenSubjects run() const {
+  [[nodiscard]] HiddenSubjects run() const {
     std::vector<ColumnRuns> columns;
     for (std::size_t n = 0; n < sample_.columns.size() && steps_ > 0; ++n) {
       if (schema_.is_feature(n)) {

@@ -201,6 +201,7 @@ std::vector<CandidateRecipe> portfolio_of_classifiers() {
           kDeepTrees};
 }
 
+// NOLINTNEXTLINE(readability-function-size): it is one table
 std::vector<CandidateRecipe> portfolio_of_regressors() {
   using N = NetworkRecipe;
   return {N{.hidden = {256, 128, 128},

@@ -212,6 +212,7 @@ ml::OutputTransform default_output(const DataShape& data, const TrainingOptions&
 EnsembleRecipe ensemble_recipe(const DataShape& data, const TrainingOptions& options) {
   const std::vector<NetworkRecipe> networks = listed_networks(data, options);
   std::vector<ml::TrainingConfig> rules;
+  rules.reserve(networks.size());
   for (const NetworkRecipe& network : networks) {
     rules.push_back(make_candidate(network, data, options));
   }

@@ -87,6 +87,7 @@ void HashRule::balance_groups(std::span<const std::uint64_t> keys) {
   std::ranges::sort(ranked, std::greater());
   ranked.resize(std::min(ranked.size(), kKnownGroupsMax));
   std::vector<std::size_t> sizes;
+  sizes.reserve(ranked.size());
   for (const auto& [rows, key] : ranked) {
     sizes.push_back(rows);
   }

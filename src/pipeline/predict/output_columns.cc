@@ -125,6 +125,7 @@ std::vector<OutputColumn> output_columns(const OutputNames& names,
                                          const OutputOptions& options,
                                          bool has_errors) {
   std::vector<OutputColumn> columns;
+  columns.reserve(options.details.columns());
   for (std::size_t k = 0; k < options.details.columns(); ++k) {
     columns.push_back({options.details.name(k), ColumnKind::kInput, k});
   }

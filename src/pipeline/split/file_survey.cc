@@ -272,6 +272,7 @@ class Surveyor {
       request.files.push_back(window(largest_));
     }
     std::vector<const FileContent*> contents;
+    contents.reserve(request.files.size());
     for (const FileWindow& file : request.files) {
       contents.push_back(&file.content);
     }

@@ -114,7 +114,8 @@ TaskResult StageRunner::run_here(StageCall call, const std::stop_token& stop) {
     if (Blob& attachment = attachments[n]; attachment.bytes == nullptr) {
       attachment = load_part(attachment);
       // If it has other owners, spilling would free nothing.
-      if (attachment.bytes.use_count() == 1 && (bytes += attachment.ref.bytes) > kHeldBytesMax) {
+      const std::uint64_t size = attachment.ref.bytes;
+      if (attachment.bytes.use_count() == 1 && bytes.fetch_add(size) + size > kHeldBytesMax) {
         attachment.bytes = share_or_spill(std::string(*attachment.bytes));
       }
     }

@@ -215,6 +215,7 @@ class TextScanner {
     std::vector<StageCall> calls;
     for (const ScanRequest& request : requests) {
       std::vector<const FileContent*> contents;
+      contents.reserve(request.blocks.size());
       for (const TextBlock& block : request.blocks) {
         contents.push_back(&block.content);
       }
@@ -346,6 +347,7 @@ std::string scan_stage(const job::StageInput& input) {
   BinaryReader::require(request.range_bytes > 0);
   const BlobLoader load = loader_of({input.attachments.begin(), input.attachments.end()});
   std::vector<BlockScan> scans;
+  scans.reserve(request.blocks.size());
   for (const TextBlock& block : request.blocks) {
     scans.push_back(block.is_in_place ? scan_block(block, load)
                                       : convert_file(block, request, load, input));

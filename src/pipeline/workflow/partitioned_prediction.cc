@@ -453,6 +453,7 @@ void predict_partitions(const PredictionPlan& plan, StageRunner& runner, job::Wo
   const PartitionedTable& split = *ranges;
 
   std::vector<StageCall> calls;
+  calls.reserve(split.partitions.size());
   for (const Partition& partition : split.partitions) {
     calls.push_back(predict_call(request, partition, plan.model.file));
   }

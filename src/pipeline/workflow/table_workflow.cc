@@ -282,6 +282,7 @@ class TableWorkflow {
 
   void profile(Input& table) {
     std::vector<StageCall> calls;
+    calls.reserve(table.partitions.size());
     for (std::size_t n = 0; n < table.partitions.size(); ++n) {
       calls.push_back(call("profile", table, {n}));
     }

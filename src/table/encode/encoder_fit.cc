@@ -244,6 +244,7 @@ CategoricalInput category_input(const Column& column,
                                 const EncoderOptions& options,
                                 std::size_t bytes_left) {
   std::vector<ValueFrequency> all;
+  all.reserve(counts.values.size());
   for (const ValueCount& entry : counts.values) {
     all.push_back({column.format_cell(entry.value), entry.rows});
   }

@@ -137,6 +137,7 @@ void append_rows(Table& table, std::span<FileTable> files) {
       column.spellings.append(part.spellings,
                               [&](std::size_t row) { return column.cells.size() + row; });
       std::vector<Cell> texts;
+      texts.reserve(part.texts.size());
       for (std::uint32_t text = 0; text < part.texts.size(); ++text) {
         texts.push_back(Cell::of_text(column.texts.intern(part.texts[text])));
       }

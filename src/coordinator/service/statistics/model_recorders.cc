@@ -49,6 +49,7 @@ std::shared_ptr<model::InputMonitor> ModelRecorders::add_monitor(
 std::vector<ModelRecorders::Monitored> ModelRecorders::recent_monitors(std::size_t limit) const {
   std::vector<Monitored> all;
   std::unique_lock lock(mutex_);
+  all.reserve(monitors_.size());
   for (const auto& entry : monitors_) {
     all.push_back(entry.second);
   }

@@ -194,7 +194,8 @@ class SqliteConnection final : public SqlConnection {
     sqlite3_file_control(handle_.get(), "main", SQLITE_FCNTL_LAST_ERRNO, &file_errno);
     int log_errno = 0;
     sqlite3_file* log = nullptr;
-    sqlite3_file_control(handle_.get(), "main", SQLITE_FCNTL_JOURNAL_POINTER, &log);
+    sqlite3_file_control(
+        handle_.get(), "main", SQLITE_FCNTL_JOURNAL_POINTER, static_cast<void*>(&log));
     if (log != nullptr && log->pMethods != nullptr && log->pMethods->xFileControl != nullptr) {
       log->pMethods->xFileControl(log, SQLITE_FCNTL_LAST_ERRNO, &log_errno);
     }

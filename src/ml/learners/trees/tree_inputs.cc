@@ -7,17 +7,21 @@
 namespace gradmill::ml {
 namespace {
 
+struct InputRows {
+  float* first = nullptr;
+  std::size_t stride = 0;
+};
+
 /// Writes the inputs of one field, whose values are the first of `from`, to zeroed rows.
 void expand_tree_field(const InputLayout& layout,
                        const InputField& field,
                        const CompactRows& from,
                        const float* table,
                        std::span<const std::uint32_t> rows,
-                       float* to,
-                       std::size_t stride) {
+                       InputRows to) {
   const auto for_each_row = [&](const auto& write) {
     for (std::size_t n = 0; n < rows.size(); ++n) {
-      write(from.values + rows[n] * from.width, to + n * stride);
+      write(from.values + rows[n] * from.width, to.first + n * to.stride);
     }
   };
   if (field.encoding == InputEncoding::kNumber || field.encoding == InputEncoding::kDense) {
@@ -65,7 +69,7 @@ std::vector<float> tree_inputs(const InputLayout& layout,
     const float* table = tables.data();
     float* to = &inputs[first * width];
     for (const InputField& field : layout.fields) {
-      expand_tree_field(layout, field, {values, from.width}, table, block, to, width);
+      expand_tree_field(layout, field, {values, from.width}, table, block, {to, width});
       values += field.width;
       to += layout.inputs_of(field);
       table += field.has_statistics() ? (std::size_t{field.vocabulary} + 1) * layout.statistics : 0;

@@ -108,8 +108,8 @@ FitCost TreeLearner::cost(std::uint64_t rows) const {
   constexpr std::uint64_t kOtherBytesMax = 256 + kCurvePointsMax * sizeof(EpochMetrics);
   const std::uint64_t trees = trees_per_round(problem());
   // A fit in rounds has two batches under way when it reaches the limit.
-  const std::uint64_t last_trees =
-      std::max<std::uint64_t>(trees * rounds_per_step(problem()), 2 * trees_per_batch(problem()));
+  const std::uint64_t last_trees = std::max<std::uint64_t>(trees * rounds_per_step(problem()),
+                                                           2ULL * trees_per_batch(problem()));
   const std::uint64_t nodes = config_.nodes_max + (last_trees << (config_.depth + 1));
   const std::uint64_t parameters = 2 * nodes + trees + config_.inputs.statistics_size();
   // The time of a typical fit, which stops early, as the operations of a network in that time.
