@@ -1,4 +1,3 @@
-gradmill_optimise_tests()
 set(sanitizer_environment "LSAN_OPTIONS=print_suppressions=0:suppressions=${CMAKE_CURRENT_SOURCE_DIR}/lsan_suppressions.txt")
 
 # Multi-threaded tests, which also run under ThreadSanitizer.
@@ -6,6 +5,7 @@ gradmill_test(ml_threads_test unit
   SOURCES batch_kernel_test.cc block_kernel_test.cc flush_subnormals_test.cc parallel_test.cc sparse_tiles_test.cc
     trees_test.cc
   LINK gradmill_ml gradmill_openmp ${GRADMILL_XGBOOST})
+set_target_properties(ml_threads_test PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)  # They lack OpenMP.
 if(only_threads)
   return()
 endif()
@@ -28,8 +28,7 @@ target_compile_definitions(ml_test PRIVATE GRADMILL_SOURCE_DIR="${PROJECT_SOURCE
 target_compile_definitions(ml_fit_test PRIVATE GRADMILL_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 # Some tests instantiate kernel templates directly; use this machine's widest SIMD registers.
 target_compile_options(ml_test PRIVATE -march=native)
-# Under sanitizers, optimising the kernel templates that ml_test instantiates takes minutes.
-target_compile_options(ml_test PRIVATE $<$<CONFIG:Debug>:-O0>)
+set_target_properties(ml_test PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
 
 # GRADMILL_KERNEL is read once per process, so each instruction set needs a separate test. If the
 # CPU lacks the requested instruction set, choose_kernel() rejects it and the first test is skipped.
