@@ -9,11 +9,16 @@ function(gradmill_pytest name timeout)
 endfunction()
 
 # One CTest test per file, so that the files run in parallel. Short files share a process, because importing
-# scikit-learn is much of their cost.
-set(short_files finetune_input intervals leaderboard login ordinary_files prediction_cli progress reference runs
-                safeguards serve storage story tables)
-list(TRANSFORM short_files REPLACE "^(.+)$" "${CMAKE_CURRENT_SOURCE_DIR}/test_\\1.py")
-gradmill_pytest(short_files 900 -m "not slow" ${short_files})
+# pandas and scikit-learn is much of their cost.
+function(gradmill_pytest_group name)
+  list(TRANSFORM ARGN REPLACE "^(.+)$" "${CMAKE_CURRENT_SOURCE_DIR}/test_\\1.py")
+  gradmill_pytest(${name} 900 -m "not slow" ${ARGN})
+  set(short_files ${short_files} ${ARGN} PARENT_SCOPE)
+endfunction()
+gradmill_pytest_group(commands bit_depth batching finetune_input importer intervals leaderboard login ordinary_files
+                      prediction_cli progress reference runs safeguards serve storage story tables)
+gradmill_pytest_group(results auto evaluate examples explain metrics validation_cli)
+gradmill_pytest_group(inputs cell_meaning idx_images interfaces items stored_output stored_training text_columns)
 file(GLOB files CONFIGURE_DEPENDS test_*.py)
 list(FILTER files EXCLUDE REGEX "test_real_models[.]py$")
 foreach(file IN LISTS files)
