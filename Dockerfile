@@ -10,16 +10,16 @@ ARG PYTHON=docker.io/library/python:3.14-slim-bookworm
 FROM ${PYTHON} AS python
 
 FROM ${BASE} AS programs
-COPY dist/gradmill_*.deb /tmp/
 # The standalone sysusers keeps apt from installing all of systemd.
-RUN groupadd --gid 65532 gradmill \
+RUN --mount=type=bind,source=dist,target=/mnt \
+    groupadd --gid 65532 gradmill \
  && useradd --uid 65532 --gid 65532 --no-log-init --home-dir /var/lib/gradmill --shell /usr/sbin/nologin gradmill \
  && install -d -o gradmill -g gradmill /var/lib/gradmill \
  && apt-get update \
  && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends \
-      ca-certificates systemd-standalone-sysusers /tmp/gradmill_*.deb \
+      ca-certificates systemd-standalone-sysusers /mnt/gradmill_*.deb \
  && apt-get clean \
- && rm -r /tmp/gradmill_*.deb /var/lib/apt/lists/*
+ && rm -r /var/lib/apt/lists/*
 # The ID is numeric so that Kubernetes can verify runAsNonRoot.
 USER 65532:65532
 ENV HOME=/var/lib/gradmill

@@ -21,11 +21,10 @@ def buildah(tmp_path):
     shutil.rmtree(tmp_path / "buildah")
 
 
-def test_size_above_the_base(image, deb, capsys):
+def test_size_above_the_base(image, capsys):
     with tarfile.open(image) as archive:
         _base, *layers = json.load(archive.extractfile("manifest.json"))[0]["Layers"]
         size = sum(archive.getmember(name).size for name in layers)
-    size += deb.stat().st_size  # Docker, unlike buildah, keeps the copied package in a layer of its own.
     with capsys.disabled():
         print(f" {size / 1e6:.1f} MB ", end="")
     assert layers and size <= 100e6
