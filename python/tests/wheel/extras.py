@@ -46,7 +46,8 @@ class Installation:
         wheel = Path(os.environ["GRADMILL_WHEEL"]).resolve()
         pins = lower_bounds(extra) if versions == "lowest" else []
         subprocess.run([sys.executable, "-m", "venv", self.venv], check=True)
-        self.run("pip", "install", "--quiet", "--no-compile", f"{wheel}[{extra}]", *pins)
+        options = ["--quiet", "--no-compile", "--only-binary=:all:"]
+        self.run("pip", "install", *options, f"{wheel}[{extra}]", *pins)
 
     def packages(self):
         return {line.partition("==")[0] for line in self.run("pip", "freeze").splitlines()}
