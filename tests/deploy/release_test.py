@@ -1,6 +1,7 @@
 """scripts/release, which does all of the release workflow that needs neither GitHub nor Docker; and the development container."""
 
 import json
+import os
 import re
 import subprocess
 import tarfile
@@ -9,6 +10,7 @@ import pytest
 
 from artifacts import ROOT, Buildah
 from servers.process import run
+from user import INHERITED
 
 
 def test_refuses_a_tag_of_another_version():
@@ -37,6 +39,9 @@ def test_the_development_container_has_what_its_first_command_needs(tmp_path, ba
     buildah.import_base(base_tree)
     buildah("build", "--pull-never", "--build-arg=BASE=localhost/base", "--tag=localhost/development", f"--file={file}", context)
     check = "cp -r /source/scripts . && scripts/support/install-toolchain && sudo true && id -un && cat build/toolchain.sh"
-    output = buildah("run", f"--volume={ROOT}:/source:ro", "--workingdir=/home/developer", buildah("from", "localhost/development"),
-                     "sh", "-c", check)
+    # The container downloads the compiler, and needs this machine's proxy and certificate authorities for that.
+    network = ["--volume=/etc/ssl/certs/ca-certificates.crt:/etc/ssl/certs/ca-certificates.crt:ro",
+               *(f"--env={name}={value}" for name, value in os.environ.items() if INHERITED.fullmatch(name))]
+    output = buildah("run", *network, f"--volume={ROOT}:/source:ro", "--workingdir=/home/developer",
+                     buildah("from", "localhost/development"), "sh", "-c", check)
     assert output.startswith(f"{settings['containerUser']}\n# debian ")
