@@ -1,6 +1,7 @@
 """`gradmill train` on the embeddings of tiny networks, locally and on a cluster."""
 
 import itertools
+import re
 import shutil
 import subprocess
 
@@ -195,7 +196,8 @@ def test_cluster_trains_the_same_heads(place):
     train_tickets(place, "team", "mood,score", "--seed", 2)
     promotion = ["model", "promote", "tickets@2", "--validation", "tickets.csv"]
     done = place.run("gradmill", *promotion, "--coordinator", place.addresses)
-    assert "with the training data): 1 for tickets@2, 1 for tickets@1" in done.stderr
+    losses = re.search(r"were trained on\): (\S+) for tickets@2, (\S+) for tickets@1", done.stderr)
+    assert max(map(float, losses.groups())) < 0.01
 
     train_images(place, "--model", "head", "--seed", 2)
     client = gradmill.Client(place.addresses)
