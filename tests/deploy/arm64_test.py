@@ -1,6 +1,7 @@
 """Cross-compiles the tests of kernels and trees for arm64 and runs them under QEMU. They expect the checksums of x86-64."""
 
 import subprocess
+from pathlib import Path
 
 import pytest
 
@@ -30,7 +31,8 @@ def test_kernels_and_trees_give_the_results_of_x86():
     subprocess.run(["cmake", "-G", "Ninja", "-S", ROOT / "tests/ml/arm64", "-B", build, f"-DARM64_LIBRARIES={libraries}",
                     f"-DCROSS_PREFIX={compiler}"], check=True)
     subprocess.run(["cmake", "--build", build], check=True)
+    runtime = Path(run([compiler / "bin/aarch64-conda-linux-gnu-g++", "-print-file-name=libstdc++.so.6"]).strip()).parent
     # The Cortex-A72 implements only the base architecture, Armv8.0-A.
     emulator = ["qemu-aarch64", "-cpu", "cortex-a72", "-L", "/usr/aarch64-linux-gnu", "-E",
-                f"LD_LIBRARY_PATH={libraries}:{compiler}/aarch64-conda-linux-gnu/lib"]
+                f"LD_LIBRARY_PATH={libraries}:{runtime}"]
     subprocess.run([*emulator, build / "kernel_test"], check=True)
