@@ -52,12 +52,12 @@ class Installation:
     def packages(self):
         return {line.partition("==")[0] for line in self.run("pip", "freeze").splitlines()}
 
-    def run_example(self, page, phrase):
+    def run_example(self, page, phrase, without=None):
         """Run the gradmill commands of the one shell block in `page` that contains `phrase`."""
         blocks = re.findall(r"```sh\n(.*?)```", (ROOT / page).read_text(), re.DOTALL)
         (block,) = (block for block in blocks if phrase in block)
         commands = [line for line in block.splitlines() if line.startswith("gradmill ")]
-        return [self.run("sh", "-c", command) for command in commands]
+        return [self.run("sh", "-c", line) for line in commands if without not in line.split()]
 
     def run(self, *command):
         print("$", *command)
@@ -85,7 +85,8 @@ def lower_bounds(extra):
 def write_crops(photo, directory, count):
     directory.mkdir(parents=True)
     image, random = Image.open(photo), np.random.default_rng(0)
-    for index, (left, top) in enumerate(random.integers((100, 0), (240, 120), (count, 2))):
+    corners = random.integers((100, 0), (240, 120), (count, 2)).tolist()
+    for index, (left, top) in enumerate(corners):
         image.crop((left, top, left + 300, top + 300)).save(directory / f"{index}.jpg")
 
 
@@ -109,7 +110,9 @@ def test_parquet(user, tmp_path, versions):
     new_orders.to_excel(tmp_path / "new-orders.xlsx", sheet_name="March", index=False)
 
     user.install("parquet", versions)
-    user.run_example("README.md", "orders.parquet")
+    user.run("gradmill", "train", "orders.parquet", "--label=late")
+    prediction = ["predict", "orders", "new-orders.xlsx", "--sheet=March"]
+    user.run("gradmill", *prediction, "--output=predictions.parquet")
     assert list(pd.read_parquet(tmp_path / "predictions.parquet")["late"]) == ["no", "yes"]
 
 
@@ -131,7 +134,7 @@ def test_pretrained(user, tmp_path, versions):
 
     user.install("pretrained", versions)
     assert not user.packages() & {"torch", "transformers"}
-    _, prediction, _ = user.run_example("README.md", "tickets.csv")
+    _, prediction, _ = user.run_example("README.md", "tickets.csv", without="--fine-tune")
     assert "dahlia" in prediction and "pagoda" not in prediction
     user.run("gradmill", "predict", "tickets", "new.csv", "--output", "teams.csv")
     assert (pd.read_csv(tmp_path / "teams.csv")["team"] == new_tickets["team"]).mean() > 0.9
