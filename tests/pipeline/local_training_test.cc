@@ -322,6 +322,19 @@ TEST(LocalTraining, WarnsAboutRandomLabels) {
   }
 }
 
+TEST(LocalTraining, WarnsAboutARareClassOfRandomRows) {
+  std::mt19937 random(3);
+  const TrainingOptions options =
+      with(small_recipe(), {{"members", "8"}, {"epochs", "100"}, {"hidden", "64,64"}});
+  for (int n = 0; n < 8; ++n) {
+    int row = 0;
+    const std::string text = table_of_noise(random, 100, 3, [&](unsigned) { return row++ < 4; });
+    EXPECT_THAT(train_locally(job_of({text}, options), {}).quality_warning,
+                HasSubstr("no better than"))
+        << n;
+  }
+}
+
 TEST(LocalTraining, BeatsTheBaselineOrWarnsOnAnyTable) {
   std::mt19937 random(5);
   int good = 0;

@@ -2,6 +2,7 @@
 
 #include <cmath>
 #include <cstddef>
+#include <numbers>
 #include <sstream>
 
 #include <nlohmann/json.hpp>
@@ -118,7 +119,10 @@ double chance_margin(const Metric& metric, double baseline_value, std::uint64_t 
 double out_of_fold_margin(const Metric& metric, double baseline_value, std::uint64_t rows) {
   const double chance = chance_margin(metric, baseline_value, rows);
   const double per_row = baseline_value / static_cast<double>(rows);
-  const double of_epochs = metric.name == "log_loss"           ? std::max(chance, 16 * per_row)
+  // Choosing an epoch gains no less log-likelihood if one class is rare and the baseline is small.
+  const double of_likelihood =
+      16 * std::max(per_row, std::numbers::ln2 / static_cast<double>(rows));
+  const double of_epochs = metric.name == "log_loss"           ? std::max(chance, of_likelihood)
                            : ml::has_classes(metric.objective) ? 3 * chance
                                                                : std::max(chance, 8 * per_row);
   const double to_perfect = metric.higher_is_better ? 1 - baseline_value : baseline_value;
