@@ -15,6 +15,16 @@ gradmill_compile_together(gradmill_python)
 target_compile_options(gradmill_python PRIVATE ${GRADMILL_WARM_FLAGS})
 gradmill_link(gradmill_python gradmill_client gradmill_warnings)
 
+# NumPy loads Debian's C++ runtime, which is older than the compiler's, and a process can have only one. As with Red
+# Hat's GCC Toolset, the module uses that runtime, and takes the few newer functions from the compiler's archive.
+set(system_runtime "/usr/lib/${CMAKE_LIBRARY_ARCHITECTURE}/libstdc++.so.6")
+if(EXISTS "${system_runtime}" AND NOT CMAKE_TOOLCHAIN_FILE)
+  target_link_libraries(gradmill_python PRIVATE "${system_runtime}")
+  # <iostream> refers to this symbol only to make the runtime create the standard streams. The archive would create
+  # them a second time, so module.cc asks the system's runtime instead.
+  target_link_options(gradmill_python PRIVATE -static-libstdc++ LINKER:--defsym=_ZSt21ios_base_library_initv=0)
+endif()
+
 # Export only the entry point: other extensions have their own copies of Thrift, protobuf and fmt.
 file(CONFIGURE OUTPUT exports.map CONTENT "{ global: PyInit__core; local: *; };\n")
 target_link_options(gradmill_python PRIVATE "LINKER:--version-script=${CMAKE_CURRENT_BINARY_DIR}/exports.map")

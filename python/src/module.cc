@@ -1,5 +1,6 @@
 // The entry point of gradmill._core, and the translation of errors.
 #include <exception>
+#include <ios>
 
 #include <nanobind/stl/optional.h>
 #include <nanobind/stl/string.h>
@@ -9,6 +10,9 @@
 
 namespace gradmill::python {
 namespace {
+
+// The process's C++ runtime may be too old to create the standard streams by itself.
+const std::ios_base::Init kStandardStreams;
 
 PyObject* exception_type(ErrorCode code) {
   switch (code) {
