@@ -58,6 +58,7 @@ class Checkout:
         self.directory, self.home = directory, directory.with_name("home")
         self.home.mkdir(exist_ok=True)
         shutil.copytree(ROOT / "scripts", directory / "scripts")
+        shutil.copy(ROOT / ".python-version", directory)
         (directory / "environment.yml").write_text("dependencies:\n  - jq=1.8.2\n")
         self.environment = os.environ | {"GRADMILL_TOOLCHAIN": "conda", "HOME": str(self.home)}
         self.environment.pop("XDG_CONFIG_HOME", None)
