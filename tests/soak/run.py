@@ -1,7 +1,7 @@
 """Runs mixed work on a secure cluster while nodes restart, and checks that its use of resources levels off.
 
-GRADMILL_SOAK_MINUTES sets the duration (default: 30). The run consists of equal cycles, with one sample after each. A
-busy machine therefore runs fewer cycles, but measures the same.
+The run consists of equal cycles, with one sample after each. GRADMILL_SOAK_CYCLES sets their number (default: 360). A
+slow or busy machine therefore takes longer, but measures the same.
 """
 
 import collections
@@ -22,21 +22,12 @@ from levels import Limit, thirds
 from servers import exit_on_signals, wait_until
 from workloads import Workloads
 
-CORES = 0.5
-JUDGED_MINUTES = 15
+# The first third is the warm-up, and the coordinator's event feed takes 120 cycles to fill.
+CYCLES = 360
 # The default caches would take days to fill.
 SETTINGS = {"GRADMILL_COORDINATOR_CACHE_SIZE": "8MiB", "GRADMILL_COORDINATOR_EMBEDDING_CACHE_SIZE": "1MiB",
             "GRADMILL_NODE_CACHE_SIZE": "8MiB", "GRADMILL_NODE_SAMPLE_CACHE_SIZE": "1MiB",
             "GRADMILL_NODE_MODEL_CACHE_BYTES": "1048576", "OMP_NUM_THREADS": "1"}
-
-
-def cpu_seconds():
-    """Returns the CPU time of this process and its descendants, including those that have ended."""
-    total = 0
-    for process in (psutil.Process(), *psutil.Process().children(recursive=True)):
-        with contextlib.suppress(psutil.NoSuchProcess):
-            total += sum(process.cpu_times()[:4])
-    return total
 
 
 def megabytes(files):
@@ -103,7 +94,7 @@ def serve(work, stopped):
         work.predict_online()
 
 
-def soak(cluster, work, seconds):
+def soak(cluster, work, cycles):
     """Returns the samples by their name and limit."""
     samples = collections.defaultdict(list)
     start, cycle, stopped = time.monotonic(), 1, threading.Event()
@@ -112,7 +103,7 @@ def soak(cluster, work, seconds):
     with concurrent.futures.ThreadPoolExecutor(len(work.concurrent) + 1) as pool, contextlib.ExitStack() as stack:
         stack.callback(stopped.set)
         serving = pool.submit(serve, work, stopped)
-        while (time.monotonic() < start + seconds or cycle <= 3) and not serving.done():
+        while cycle <= cycles and not serving.done():
             cycle += 1
             running = [pool.submit(workload, cycle) for workload in work.concurrent]
             time.sleep(random.Random(cycle).uniform(0.2, 1.5))
@@ -120,14 +111,14 @@ def soak(cluster, work, seconds):
             for workload in running:
                 workload.result()
             work.collect_garbage(cycle)
-            time.sleep(max(1, start + cpu_seconds() / CORES - time.monotonic()))
+            time.sleep(1)
             for name, limit, value in cluster.sample():
                 samples[name, limit].append(value)
             if cycle % 10 == 0:
                 sizes = ", ".join(f"{name} {values[-1]:.1f}" for (name, _), values in samples.items() if "MB" in name)
                 print(f"cycle {cycle} at {time.monotonic() - start:.0f} s; {sizes}")
     serving.result()
-    print(f"{cycle} cycles and {cycle - 1} node restarts on {cpu_seconds() / (time.monotonic() - start):.2f} cores")
+    print(f"{cycles} cycles with a node restart each, in {(time.monotonic() - start) / 60:.0f} minutes")
     return samples
 
 
@@ -143,12 +134,12 @@ def report(samples):
 
 def main():
     exit_on_signals()
-    minutes = float(os.environ.get("GRADMILL_SOAK_MINUTES", 30))
+    cycles = max(3, int(os.environ.get("GRADMILL_SOAK_CYCLES", CYCLES)))
     with Account() as account:
         cluster = Cluster(account)
         try:
             work = Workloads(account, HttpsClient(account, cluster.up))
-            growing = report(soak(cluster, work, 60 * minutes))
+            growing = report(soak(cluster, work, cycles))
             print("checked:", ", ".join(f"{count} {what}" for what, count in work.checked.items()))
             assert work.checked["unavailable"] <= work.checked["HTTP predictions"] / 100, "too many responses with status 503"
             assert cluster.objects()
@@ -158,8 +149,8 @@ def main():
             for name in ("up", "steady", "restarted"):
                 print(f"--- {name}\n{getattr(cluster, name).log()[-4000:]}")
             raise
-    if minutes < JUDGED_MINUTES:
-        print(f"growth is not judged, because the caches are still filling in a run of under {JUDGED_MINUTES} minutes")
+    if cycles < CYCLES:
+        print(f"growth is not judged, because the caches are still filling in a run of under {CYCLES} cycles")
     elif growing:
         sys.exit(f"still growing: {', '.join(growing)}")
 
