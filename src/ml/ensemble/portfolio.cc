@@ -87,7 +87,7 @@ std::vector<FitSpec> pilot_fits(const Portfolio& portfolio) {
   const std::uint32_t folds = pilot_fold_count(portfolio);
   const std::uint32_t listed = portfolio.listed();
   std::vector<FitSpec> fits;
-  fits.reserve(listed * folds);
+  fits.reserve(std::size_t{listed} * folds);
   for (std::uint32_t n = 0; n < listed * folds; ++n) {
     fits.push_back({.candidate = n / folds, .fold = pilot_fold(portfolio, n % folds)});
   }

@@ -161,6 +161,46 @@ void warn_of_crossed_dates(Planning& planning,
   }
 }
 
+/// Adds the single keys and then the crosses to `choice`, and counts their inputs in `shape`.
+void add_crosses(const ml::SearchResult& found,
+                 const SampleKeys& keys,
+                 CrossChoice& choice,
+                 DataShape& shape) {
+  ml::CrossPlan& plan = choice.plan;
+  const auto add = [&](std::span<const std::size_t> indices, double prior_rows) {
+    ml::Cross& cross = plan.crosses.emplace_back(ml::Cross{{}, std::clamp(prior_rows, 1.0, 20.0)});
+    std::vector<std::string_view> names;
+    for (const std::size_t index : indices) {
+      cross.keys.push_back(keys.described[index].key);
+      names.push_back(keys.described[index].name);
+    }
+    choice.names.push_back(names.size() > 1 ? fmt::format("{}", fmt::join(names, " × ")) : "");
+  };
+  const std::size_t width = plan.inputs_per_cross();
+  const auto inputs = [&] { return static_cast<std::uint32_t>(plan.crosses.size() * width); };
+  const auto add_singles = [&](KeyRole role) {
+    constexpr std::size_t kInputsMax = 8192;
+    for (std::size_t n = 0; n < keys.described.size() && inputs() < kInputsMax; ++n) {
+      if (keys.described[n].role == role &&
+          (role == KeyRole::kCategory || found.is_informative[n])) {
+        add({&n, 1}, found.prior_rows[n]);
+      }
+    }
+  };
+  add_singles(KeyRole::kCategory);
+  shape.category_inputs = inputs();
+  add_singles(KeyRole::kCode);
+  shape.single_inputs = inputs();
+  for (const ml::FoundCross& cross : found.crosses) {
+    add(cross.keys, cross.prior_rows);
+    NamedCross& named = choice.found.emplace_back(NamedCross{{}, cross.prior_rows});
+    for (const std::size_t key : cross.keys) {
+      named.keys.push_back(keys.described[key].name);
+    }
+  }
+  shape.cross_inputs = inputs();
+}
+
 }  // namespace
 
 CrossChoice plan_crosses(Planning& planning,
@@ -206,37 +246,7 @@ CrossChoice plan_crosses(Planning& planning,
     found.crosses = find_named_crosses(recipe->crosses, keys);
   }
 
-  const auto add = [&](std::span<const std::size_t> indices, double prior_rows) {
-    ml::Cross& cross = plan.crosses.emplace_back(ml::Cross{{}, std::clamp(prior_rows, 1.0, 20.0)});
-    std::vector<std::string_view> names;
-    for (const std::size_t index : indices) {
-      cross.keys.push_back(keys.described[index].key);
-      names.push_back(keys.described[index].name);
-    }
-    choice.names.push_back(names.size() > 1 ? fmt::format("{}", fmt::join(names, " × ")) : "");
-  };
-  const std::size_t width = plan.inputs_per_cross();
-  const auto inputs = [&] { return static_cast<std::uint32_t>(plan.crosses.size() * width); };
-  const auto add_singles = [&](KeyRole role) {
-    constexpr std::size_t kInputsMax = 8192;
-    for (std::size_t n = 0; n < keys.described.size() && inputs() < kInputsMax; ++n) {
-      if (keys.described[n].role == role &&
-          (role == KeyRole::kCategory || found.is_informative[n])) {
-        add({&n, 1}, found.prior_rows[n]);
-      }
-    }
-  };
-  add_singles(KeyRole::kCategory);
-  shape.category_inputs = inputs();
-  add_singles(KeyRole::kCode);
-  shape.single_inputs = inputs();
-  for (const ml::FoundCross& cross : found.crosses) {
-    add(cross.keys, cross.prior_rows);
-    NamedCross& named = choice.found.emplace_back(NamedCross{{}, cross.prior_rows});
-    for (const std::size_t key : cross.keys) {
-      named.keys.push_back(keys.described[key].name);
-    }
-  }
+  add_crosses(found, keys, choice, shape);
   if (const std::size_t count = found.crosses.size(); count > 0) {
     planning.note({.code = "crosses",
                    .message = fmt::format("trying {} of columns{} {}",
@@ -245,8 +255,8 @@ CrossChoice plan_crosses(Planning& planning,
                                           plain_line(choice.names[choice.names.size() - count]))});
   }
   warn_of_crossed_dates(planning, keys, found.crosses);
-  shape.cross_inputs = inputs();
-  plan.cells_max = kCrossBytesMax / (sizeof(std::int64_t) + width * sizeof(float)) /
+  plan.cells_max = kCrossBytesMax /
+                   (sizeof(std::int64_t) + plan.inputs_per_cross() * sizeof(float)) /
                    std::max<std::size_t>(4, found.crosses.size());
   return choice;
 }
