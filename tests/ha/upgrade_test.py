@@ -1,4 +1,4 @@
-"""Model files and a state directory of version 0.3 keep working; see the READMEs in tests/data."""
+"""Model files and state directories of versions 0.3 and 0.4 keep working; see the READMEs in tests/data."""
 
 import csv
 import gzip
@@ -12,6 +12,8 @@ from servers.process import HOST, ROOT
 
 VERSION_03 = ROOT / "tests/data/version-0.3"
 MODELS_03 = ROOT / "tests/data/models-0.3"
+VERSION_04 = ROOT / "tests/data/version-0.4"
+MODELS_04 = ROOT / "tests/data/models-0.4"
 
 
 def rows_of(path):
@@ -35,6 +37,12 @@ class Upgrade(unittest.TestCase):
                 model = MODELS_03 / f"parcels-{name}.safetensors"
                 self.assertEqual(*self.predict(model, MODELS_03 / "parcels.csv", *options))
 
+    def test_models_of_0_4_predict_the_same(self):
+        for name, options in (("classifier", []), ("regressor", ["--interval", 0.9]), ("exportable", [])):
+            with self.subTest(name):
+                model = MODELS_04 / f"parcels-{name}.safetensors"
+                self.assertEqual(*self.predict(model, MODELS_04 / "parcels.csv", *options))
+
     def test_converted_models_with_a_backbone_predict_the_same_up_to_rounding(self):
         """Embeddings depend on the CPU and on the version of ONNX Runtime."""
         for name, data in (("orders-backbone", "orders.csv"), ("images-head", "images")):
@@ -56,11 +64,20 @@ class Upgrade(unittest.TestCase):
 
     def test_state_directory_of_0_3(self):
         self.extract_state(VERSION_03)
-        self.check_store_of_0_3()
+        self.check_store(VERSION_03)
 
     def test_backup_of_0_3(self):
         self.restore(VERSION_03 / "state.backup.gz")
-        self.check_store_of_0_3()
+        self.check_store(VERSION_03)
+
+    def test_state_directory_of_0_4(self):
+        self.extract_state(VERSION_04)
+        self.check_store(VERSION_04)
+        self.assertIn("approved", json.dumps(self.place.client("job", "show", "train-1")))
+
+    def test_backup_of_0_4(self):
+        self.restore(VERSION_04 / "state.backup.gz")
+        self.check_store(VERSION_04)
 
     def test_jobs_with_withdrawn_features(self):
         self.restore(VERSION_03 / "withdrawn.backup.gz")
@@ -80,9 +97,9 @@ class Upgrade(unittest.TestCase):
         self.assertIn("cluster= of the MLP estimators", estimator["message"])
         client("gc")
 
-    def check_store_of_0_3(self):
+    def check_store(self, version):
         place, client = self.place, self.place.client
-        expected = json.loads((VERSION_03 / "state.expected.json").read_text())
+        expected = json.loads((version / "state.expected.json").read_text())
         place.add_coordinator("--state-dir", place.directory / "state")
         place.leader()
         place.add_node(task_delay=None)
