@@ -23,6 +23,7 @@ struct ModelRecipe {
   OptionValues options{};
   std::vector<NamedCross> crosses{};
   std::vector<std::string> candidates{};  ///< Those with weight, each from Candidate::text().
+  /// The type kConstant marks a column that becomes a feature as soon as it varies.
   std::map<std::string, table::ColumnType> features{};
   std::vector<std::string> other_columns{};
 

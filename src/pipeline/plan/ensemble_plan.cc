@@ -1,5 +1,6 @@
 // Plans the default recipe.
 #include <algorithm>
+#include <set>
 
 #include "base/stop.h"
 #include "pipeline/plan/budget.h"
@@ -10,6 +11,7 @@
 #include "pipeline/plan/learners.h"
 #include "pipeline/plan/planning.h"
 #include "pipeline/plan/row_split.h"
+#include "table/profile/column_roles.h"
 
 namespace gradmill::pipeline {
 namespace {
@@ -134,6 +136,33 @@ OptionValues recipe_options(const Planning& planning) {
   return values;
 }
 
+/// Returns the columns that are left out only because they are constant or empty in this table,
+/// which must not exclude them from later ones. Each has its type in an earlier recipe, or
+/// kConstant.
+std::map<std::string, table::ColumnType> constant_features(const Planning& planning) {
+  const table::Schema& schema = planning.schema;
+  const table::SchemaOptions& options = planning.options.columns;
+  std::set<std::size_t> excluded(schema.targets.begin(), schema.targets.end());
+  excluded.insert({schema.weight.value_or(SIZE_MAX), schema.group.value_or(SIZE_MAX)});
+  for (const std::string& name : options.ignored) {
+    excluded.insert(table::find_column(planning.sample(), name, "ignore"));
+  }
+  std::map<std::string, table::ColumnType> features;
+  for (std::size_t n = 0; n < schema.columns.size(); ++n) {
+    const table::ColumnSummary& column = schema.columns[n];
+    if (column.type != table::ColumnType::kConstant || excluded.contains(n)) {
+      continue;
+    }
+    if (const auto expected = options.expected_features.find(column.name);
+        expected != options.expected_features.end()) {
+      features.insert(*expected);
+    } else if (options.expected_features.empty()) {
+      features[column.name] = column.type;
+    }
+  }
+  return features;
+}
+
 }  // namespace
 
 Training plan_ensemble(Planning& planning) {
@@ -175,14 +204,9 @@ Training plan_ensemble(Planning& planning) {
   EnsemblePlan plan;
   plan.cross_names = std::move(crosses.names);
   if (!planning.is_head()) {
-    ModelRecipe stored = {recipe_options(planning), std::move(crosses.found)};
-    const auto& expected = planning.options.columns.expected_features;
-    for (const table::ColumnSummary& column : planning.schema.columns) {
-      // A feature that is empty in one table must not vanish from all later recipes.
-      if (column.type == table::ColumnType::kConstant && expected.contains(column.name)) {
-        stored.features.insert(*expected.find(column.name));
-      }
-    }
+    const ModelRecipe stored = {.options = recipe_options(planning),
+                                .crosses = std::move(crosses.found),
+                                .features = constant_features(planning)};
     plan.recipe = stored.text();
     std::ranges::transform(
         recipe.candidates, std::back_inserter(plan.candidate_recipes), &Candidate::text);

@@ -57,7 +57,15 @@ void report_changed_columns(const SchemaOptions& options, Schema& schema) {
   std::vector<const ColumnSummary*> added;
   for (const ColumnSummary& column : schema.columns) {
     if (const auto expected = absent.extract(column.name)) {
-      if (column.values + (column.missing > 0 ? 1 : 0) <= 1) {
+      if (expected.mapped() == ColumnType::kConstant) {
+        if (column.is_used && column.type != ColumnType::kConstant) {
+          schema.notes.push_back(
+              {.code = "reconsidered_column",
+               .column = column.name,
+               .message = fmt::format("using column {}, which was constant or empty in the recipe",
+                                      formats::in_quotes(column.name))});
+        }
+      } else if (column.values + (column.missing > 0 ? 1 : 0) <= 1) {
         warn(column.name, column.values == 0 ? "has become empty" : "has become constant");
       } else if (column.type != expected.mapped() && !options.types.contains(column.name)) {
         warn(column.name,
@@ -71,8 +79,10 @@ void report_changed_columns(const SchemaOptions& options, Schema& schema) {
       added.push_back(&column);
     }
   }
-  for (const auto& feature : absent) {
-    warn(feature.first, "of the recipe is missing, so the model is trained without it");
+  for (const auto& [name, type] : absent) {
+    if (type != ColumnType::kConstant) {
+      warn(name, "of the recipe is missing, so the model is trained without it");
+    }
   }
   if (!added.empty()) {
     const ColumnSummary& first = *added.front();
