@@ -104,6 +104,19 @@ def test_a_feature_outlasts_one_table_in_which_it_is_useless(cluster, original, 
     assert "area" in [column["name"] for column in report["table"]["columns"] if column["used"]]
 
 
+@pytest.mark.parametrize("value", [np.nan, 1.0])
+def test_a_recipe_reconsiders_a_constant_column_unless_it_was_ignored(cluster, value):
+    table = flats(300)[["area", "age", "floor", "rent"]]
+    flat = table.assign(area=value, floor=value)
+    train(cluster, flat, "--ignore", "floor", "--preset", "fast")
+    report, _ = train(cluster, flat, "--recipe-from", "m.safetensors")
+    assert "changed_column" not in [warning["code"] for warning in report["table"]["warnings"]]
+    report, model = train(cluster, table, "--recipe-from", "m.safetensors")
+    assert [c["name"] for c in report["table"]["columns"] if not c["used"]] == ["floor"]
+    assert "reconsidered_column" in [note["code"] for note in report["table"]["notes"]]
+    assert model.leaderboard_.score < 0.9 * model.leaderboard_.baseline
+
+
 def test_a_model_without_a_recipe_is_refused(cluster):
     table = flats(100)[["area", "rent"]]
     train(cluster, table, "--rounds", 1, output="single.safetensors")
@@ -167,6 +180,30 @@ def test_a_constraint_holds_exactly_for_the_model_and_its_export(cluster, label,
         rising, falling = steps_along(predict, "area"), steps_along(predict, "age")
         assert rising.min() == 0 < rising.max()
         assert falling.min() < 0 == falling.max()
+
+
+def test_a_constraint_against_the_data_is_refused(cluster):
+    table = flats(400)
+    said = refusal(cluster, table[[*FEATURES, "segment"]], "--monotone", "area=decreasing")
+    assert "positive class 'dear'" in said and "--positive-class fair" in said
+    said = refusal(cluster, table[[*FEATURES, "rent"]], "--monotone", "age=increasing")
+    assert "'rent' clearly falls as column 'age' rises" in said
+
+
+@pytest.mark.parametrize("seed", range(6))
+def test_a_constraint_is_judged_with_the_other_columns_fixed(seed):
+    """Better hotels charge more and are fuller, although a higher price deters guests."""
+    random = np.random.default_rng(seed)
+    stars = random.integers(1, 6, 600)
+    price = 20 * stars + random.normal(0, 8, 600)
+    guests = 30 * stars - price + random.normal(0, 5, 600)
+    table = pd.DataFrame({"stars": stars, "price": price, "noise": random.normal(size=600)})
+    if seed % 2:
+        table["stars"] = table.stars.map(dict(enumerate("-cadeb")))
+    assert np.corrcoef(price, guests)[0, 1] > 0.3
+    noise = 1 if seed < 3 else -1
+    model = gradmill.AutoRegressor(n_estimators=2, monotone={"price": -1, "noise": noise})
+    assert model.fit(table, guests).score(table, guests) > 0.8
 
 
 def test_python_takes_a_constraint_as_scikit_learn_spells_it():

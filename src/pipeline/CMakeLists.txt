@@ -3,7 +3,7 @@ gradmill_sources(gradmill_pipeline_training
           plan/budget.cc plan/candidate_recipe.cc plan/candidates.cc plan/count_weights.cc plan/cross_keys.cc
           plan/cross_plan.cc plan/hidden_subjects.cc plan/ensemble_plan.cc plan/folds.cc
           plan/head_recipe.cc plan/held_out_folds.cc plan/ladder.cc plan/latency_limit.cc plan/learners.cc
-          plan/metric_choice.cc plan/outliers.cc
+          plan/metric_choice.cc plan/monotone_check.cc plan/outliers.cc
           plan/plan_notes.cc plan/recipe.cc plan/rounds_plan.cc plan/row_placement.cc plan/row_split.cc
           plan/sample_weights.cc plan/split_suggestions.cc plan/split_warnings.cc plan/table_columns.cc
           plan/table_plan.cc plan/training_labels.cc plan/tree_candidates.cc plan/validation_set.cc

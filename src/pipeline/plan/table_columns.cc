@@ -9,6 +9,7 @@
 #include "base/stop.h"
 #include "ml/metrics/metric.h"
 #include "pipeline/plan/metric_choice.h"
+#include "pipeline/plan/monotone_check.h"
 #include "pipeline/plan/planning.h"
 #include "pipeline/plan/training_labels.h"
 #include "table/profile/column_roles.h"
@@ -55,6 +56,7 @@ void locate_monotone_columns(const Planning& planning, DataShape& shape) {
   const table::Encoder& encoder = planning.signature.encoder;
   const std::vector<std::string>& labels = planning.signature.labels;
   std::set<std::string> seen;
+  std::vector<std::pair<std::size_t, int>> constrained;
   for (const auto& [given, direction] : planning.options.monotone) {
     if (labels.size() > 2) {
       throw invalid_option(
@@ -76,9 +78,14 @@ void locate_monotone_columns(const Planning& planning, DataShape& shape) {
       throw invalid_option("monotone",
                            "column " + formats::in_quotes(name) + " is named more than once");
     }
+    const auto index = static_cast<std::size_t>(column - encoder.columns().begin());
+    constrained.emplace_back(index, direction);
     const bool is_reversed = labels.size() == 2 && planning.positive_class == 0;
     ((direction > 0) != is_reversed ? shape.increasing_values : shape.decreasing_values)
-        .push_back(encoder.offsets()[static_cast<std::size_t>(column - encoder.columns().begin())]);
+        .push_back(encoder.offsets()[index]);
+  }
+  for (const auto& [index, direction] : constrained) {
+    check_monotone_direction(planning, index, direction);
   }
 }
 
