@@ -16,7 +16,7 @@ function(gradmill_pytest_group name)
   set(short_files ${short_files} ${ARGN} PARENT_SCOPE)
 endfunction()
 gradmill_pytest_group(commands bit_depth batching finetune_input importer intervals leaderboard login ordinary_files
-                      prediction_cli progress reference runs safeguards serve storage story tables)
+                      prediction_cli progress reference runs safeguards serve storage story tables totals)
 gradmill_pytest_group(results auto evaluate examples explain metrics validation_cli)
 gradmill_pytest_group(inputs cell_meaning idx_images interfaces items stored_training text_columns)
 file(GLOB files CONFIGURE_DEPENDS test_*.py)

@@ -8,6 +8,7 @@
 #include "model/evaluation/leaderboard.h"
 #include "model/evaluation/measurement.h"
 #include "model/evaluation/plots.h"
+#include "model/evaluation/totals.h"
 #include "model/evaluation/trained_model.h"
 #include "model/evaluation/training_summary.h"
 #include "model/explanation/importance.h"
@@ -62,8 +63,11 @@ evaluation::TrainedMembers evaluated_members(const JobSpecification& specificati
     return evaluation::trained_members(specification, results);
   }
   const ml::Selection selection = {evaluated.candidates};
-  return {ml::assemble_ensemble(plan->portfolio, evaluation::fit_records(results), selection),
-          selection};
+  evaluation::TrainedMembers trained = {
+      ml::assemble_ensemble(plan->portfolio, evaluation::fit_records(results), selection),
+      selection};
+  evaluation::apply_offsets(specification, evaluated.offsets, trained);
+  return trained;
 }
 
 /// Returns a shard with some of the rows that `fold` holds out, or nothing if there are none.
@@ -234,8 +238,15 @@ AssembledModel assemble_model(const TrainingOutputs& outputs,
 
 formats::ModelFile unevaluated_model(const TrainingOutputs& outputs, const BlobLoader& load) {
   const std::vector<Blob> results = load_results(outputs, load);
-  const evaluation::TrainedMembers trained =
-      evaluation::trained_members(*outputs.specification, results);
+  evaluation::TrainedMembers trained = evaluation::trained_members(*outputs.specification, results);
+  try {
+    evaluation::balance_totals(*outputs.specification, trained, load);
+  } catch (const Error& error) {
+    // The model of a cancelled job outlasts the deletion of its training data.
+    if (error.code() != ErrorCode::kNotFound) {
+      throw;
+    }
+  }
   evaluation::Outcome outcome = {outputs.job, outputs.round, outputs.validation_error()};
   outcome.decision = evaluation::trained_decision(*outputs.specification, trained, load);
   formats::ModelFile file = evaluation::trained_model(*outputs.specification, outcome, trained);

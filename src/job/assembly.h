@@ -52,7 +52,7 @@ struct AssembledModel {
                                             const BlobLoader& load,
                                             const std::stop_token& stop = {});
 
-/// Like assemble_model(), but does not evaluate the model, so it is quick and needs no shard.
+/// Like assemble_model(), but does not evaluate the model, so it is quick.
 [[nodiscard]] formats::ModelFile unevaluated_model(const TrainingOutputs& outputs,
                                                    const BlobLoader& load);
 

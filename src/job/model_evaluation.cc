@@ -6,6 +6,7 @@
 #include "model/evaluation/leaderboard.h"
 #include "model/evaluation/measurement.h"
 #include "model/evaluation/plots.h"
+#include "model/evaluation/totals.h"
 #include "model/evaluation/trained_model.h"
 
 namespace gradmill::job {
@@ -55,7 +56,10 @@ ModelEvaluation evaluate_results(const JobSpecification& specification,
                                  const BlobLoader& load,
                                  const std::stop_token& stop,
                                  bool is_final) {
-  const evaluation::TrainedMembers trained = evaluation::trained_members(specification, results);
+  evaluation::TrainedMembers trained = evaluation::trained_members(specification, results);
+  if (is_final) {
+    evaluation::balance_totals(specification, trained, load, stop);
+  }
   const evaluation::Measurement measured = evaluation::measure(specification, trained, load, stop);
   Metrics metrics = measured.scores.metrics();
   if (const std::optional<double> threshold = measured.decision.threshold()) {
@@ -99,13 +103,21 @@ ModelEvaluation evaluate_results(const JobSpecification& specification,
           measured.rows_left_out,
           measured.decision,
           evaluation::plots_text(plots),
-          encode_leaderboard(board)};
+          encode_leaderboard(board),
+          trained.offsets};
 }
 
-std::string encode_evaluation(const ModelEvaluation& evaluated) { return encode_binary(evaluated); }
+std::string encode_evaluation(const ModelEvaluation& evaluated) {
+  return encode_binary(std::pair(evaluated, evaluated.offsets));
+}
 
 ModelEvaluation decode_evaluation(std::string_view bytes) {
-  return decode_binary<ModelEvaluation>(bytes);
+  BinaryReader reader{bytes};
+  auto evaluated = reader.next<ModelEvaluation>();
+  if (!reader.rest.empty()) {  // The evaluations in a store of schema 5 have no offsets.
+    reader.read(evaluated.offsets);
+  }
+  return evaluated;
 }
 
 }  // namespace gradmill::job

@@ -24,13 +24,14 @@ struct ModelEvaluation {
   evaluation::IntervalCalibration intervals{};
   std::uint64_t rows_left_out = 0;
   ml::Decision decision{};
-  std::string plots{};        ///< See evaluation::plots_text().
-  std::string leaderboard{};  ///< See evaluation::make_leaderboard() and encode_leaderboard().
+  std::string plots{};            ///< See evaluation::plots_text().
+  std::string leaderboard{};      ///< See evaluation::make_leaderboard() and encode_leaderboard().
+  std::vector<double> offsets{};  ///< See evaluation::balance_totals().
 };
 
 /// `results` are those of evaluation::trained_members(), and `errors` the validation errors of a
-/// single network's rounds. Only the evaluation that `is_final` has a leaderboard and loads
-/// evaluation::calibration_shards(). Throws like evaluation::measure().
+/// single network's rounds. Only the evaluation that `is_final` has a leaderboard and offsets, and
+/// may load the first shard. Throws like evaluation::measure().
 [[nodiscard]] ModelEvaluation evaluate_results(const JobSpecification& specification,
                                                std::span<const Blob> results,
                                                std::span<const double> errors,

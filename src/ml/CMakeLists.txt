@@ -60,7 +60,8 @@ gradmill_sources(gradmill_ml_training
           training/initial_parameters.cc training/input_scales.cc training/optimizer.cc training/row_order.cc
           training/schedule.cc training/trainer.cc)
 gradmill_sources(gradmill_ml_fits
-  SOURCES ensemble/completed_fits.cc ensemble/curve_metric.cc ensemble/decision_tuning.cc ensemble/ensemble_selection.cc
+  SOURCES ensemble/balance.cc
+          ensemble/completed_fits.cc ensemble/curve_metric.cc ensemble/decision_tuning.cc ensemble/ensemble_selection.cc
           ensemble/fit_checkpoint.cc ensemble/fit_record.cc ensemble/fit_start.cc ensemble/fold_metrics.cc
           ensemble/member.cc ensemble/portfolio.cc ensemble/portfolio_model.cc ensemble/resumable_fit.cc
           ensemble/selection_loss.cc ensemble/training_log.cc gradient/gradient_reference.cc hyperparameters.cc latency.cc

@@ -124,6 +124,13 @@ class Member {
   /// Returns the estimated seconds to predict one row (ml/latency.h), or 0 if they are unknown.
   [[nodiscard]] virtual double latency() const { return 0; }
 
+  /// Returns a copy that adds `offsets`, [outputs], to the logits of its classes or labels, or null
+  /// if this kind of member cannot.
+  [[nodiscard]] virtual std::shared_ptr<const Member> with_logit_offsets(
+      std::span<const double> /*offsets*/) const {
+    return nullptr;
+  }
+
   /// Converts the member for inference. The result may outlive the member and `problem`.
   [[nodiscard]] virtual std::unique_ptr<const PreparedMember> prepare(
       const Problem& problem) const = 0;

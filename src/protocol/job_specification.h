@@ -108,6 +108,9 @@ struct EnsemblePlan : TrainingPlan {
   std::vector<BlobRef> cell_sums{};
   /// Describes each of their crosses to users. The text is empty for a single column.
   std::vector<std::string> cross_names{};
+  /// The weighted class shares or mean targets of all training rows, [outputs], which the model's
+  /// mean predictions must match. Empty if class weights or the metric ask for something else.
+  std::vector<double> target_means{};
   // The model stores these JSON objects, so that it can be retrained; see pipeline::ModelRecipe.
   std::string recipe{};  ///< The options and the crosses. Empty if the job has a backbone.
   std::vector<std::string> candidate_recipes{};  ///< One for each of the portfolio's candidates.

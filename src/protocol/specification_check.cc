@@ -180,6 +180,11 @@ void check_plan(const JobSpecification& specification) {
                                        ? specification.ensemble()->portfolio.goal
                                        : ml::SelectionGoal();
     static_cast<void>(metric_by_name(goal.metric, specification.objective()));
+    if (const EnsemblePlan* const ensemble = specification.ensemble()) {
+      require_input(ensemble->target_means.empty() ||
+                        ensemble->target_means.size() == ensemble->portfolio.problem().outputs,
+                    "a plan needs one mean for each class or target");
+    }
     require_input(plan.positive_class < 2 && goal.positive_class < 2,
                   "the positive class must be 0 or 1");
     require_input(metric.tunes_decision || !plan.tunes_decision,

@@ -11,6 +11,7 @@
 #include "job/kinds.h"
 #include "job/progress_meter.h"
 #include "model/evaluation/interval_calibration.h"
+#include "model/evaluation/totals.h"
 #include "model/evaluation/validation_rows.h"
 #include "model/model.h"
 #include "model/pretrained/runtime.h"
@@ -147,9 +148,10 @@ class LocalTraining {
   [[nodiscard]] bool is_needed_later(const BlobRef& shard, const std::string& key) const {
     const JobSpecification& specification = *definition_.specification;
     const EnsemblePlan* const ensemble = specification.ensemble();
-    // job::assemble_model() measures the importance of a table's columns on the first shard.
+    // The model is balanced, and the importance of a table's columns measured, on the first shard.
     if (const TrainingPlan& plan = specification.training();
-        plan.validation.empty() && !plan.table.encoder.empty() &&
+        (evaluation::balances_totals(specification) ||
+         (plan.validation.empty() && !plan.table.encoder.empty())) &&
         shard == specification.shards.front()) {
       return true;
     }

@@ -11,10 +11,12 @@
 #include "job/ensemble/ensemble_progress.h"
 #include "job/ensemble/running_fits.h"
 #include "job/ensemble/validation_task.h"
+#include "job/model_evaluation.h"
 #include "job/planted.h"
 #include "job/rounds/training_state.h"
 #include "job/task_output.h"
 #include "model/evaluation/measurement.h"
+#include "model/evaluation/totals.h"
 
 namespace gradmill::job {
 namespace {
@@ -286,19 +288,27 @@ class EnsembleKind final : public Kind, private FitObserver {
       std::vector<Blob> results = earlier;
       results.push_back(hashed_copy(fit.data));
       std::optional<Task> task;
+      std::optional<Blob> encoded;
       ValidationResult validation = unchanged;
       if (const bool is_needed = ml::may_change_model(job->ensemble()->portfolio, spec);
           is_needed && on_nodes) {
         task = validation_task(*job, results, is_last);
+      } else if (is_needed && is_last && evaluation::balances_totals(*job)) {
+        // The job's last score must be that of the balanced model.
+        const ModelEvaluation evaluated = evaluate_results(*job, results, {}, load, stop);
+        encoded = make_blob(encode_evaluation(evaluated));
+        validation = evaluation::validation_result(
+            *job, evaluated.metrics, 0, evaluated.rows_left_out, evaluated.candidates);
       } else if (is_needed) {
         validation = evaluation::validate(*job, results, load, stop);
       }
-      return [this, task, validation, hashed = SavedFit{results.back(), fit.report}](
+      return [this, task, validation, encoded, hashed = SavedFit{results.back(), fit.report}](
                  TimePoint now, Effects& later) {
         finished_[summary_.round] = hashed;
         if (task) {
           later.tasks.push_back(*task);
         } else {
+          evaluation_ = encoded;
           accept(validation, now, later);
         }
       };
@@ -404,7 +414,7 @@ class EnsembleKind final : public Kind, private FitObserver {
   std::uint64_t acknowledged_ = 0;
   std::optional<std::uint32_t> first_diverged_;
   std::vector<ml::FitSpec> likely_fits_;  // Of the current stage, until its forecast.
-  std::optional<Blob> evaluation_;        // The output of the latest validation task.
+  std::optional<Blob> evaluation_;        // The latest ModelEvaluation, if there was one.
 
   // These containers, the entries and the outputs are indexed by fit.
   std::vector<ml::FitSpec> specs_;                        // Up to the end of the current stage.

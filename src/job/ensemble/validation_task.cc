@@ -8,6 +8,7 @@
 #include "base/binary_codec.h"
 #include "job/model_evaluation.h"
 #include "model/evaluation/measurement.h"
+#include "model/evaluation/totals.h"
 #include "model/evaluation/trained_members.h"
 #include "model/formats/shard_blob.h"
 #include "protocol/specification_codec.h"
@@ -39,9 +40,12 @@ void check_fit_results(const ml::Portfolio& portfolio, std::span<const Blob> res
   }
 }
 
-/// Only validation shards are predicted by the model itself.
-std::span<const BlobRef> needed_cell_sums(const EnsemblePlan& plan) {
-  return std::span(plan.cell_sums).first(plan.validation.empty() ? 0 : plan.cell_sums.size());
+/// The model itself predicts only validation shards, and the rows on which it is balanced.
+std::span<const BlobRef> needed_cell_sums(const JobSpecification& specification, bool is_last) {
+  const EnsemblePlan& plan = *specification.ensemble();
+  const bool predicts =
+      !plan.validation.empty() || (is_last && evaluation::balances_totals(specification));
+  return std::span(plan.cell_sums).first(predicts ? plan.cell_sums.size() : 0);
 }
 
 bool has_known_candidates(const ml::Portfolio& portfolio, const auto& list) {
@@ -89,10 +93,11 @@ Task validation_task(const JobSpecification& specification,
   for (const BlobRef& shard : specification.training().validation) {
     results.push_back({shard, nullptr});
   }
-  for (const BlobRef& sums : needed_cell_sums(*specification.ensemble())) {
+  for (const BlobRef& sums : needed_cell_sums(specification, is_last)) {
     results.push_back({sums, nullptr});
   }
-  if (is_last && !evaluation::calibration_shards(specification).empty()) {
+  if (is_last && (evaluation::balances_totals(specification) ||
+                  !evaluation::calibration_shards(specification).empty())) {
     results.insert(results.begin(), {specification.shards.front(), nullptr});
   }
   return {
@@ -137,7 +142,8 @@ std::string run_validation(const StageInput& input) {
                           input.attachments.front().ref == specification.shards.front();
   const std::span<const Blob> rest = input.attachments.subspan(calibrates ? 1 : 0);
   BinaryReader::require(plan != nullptr);
-  const std::size_t inputs = plan->validation.size() + needed_cell_sums(*plan).size();
+  const std::size_t inputs =
+      plan->validation.size() + needed_cell_sums(specification, is_last).size();
   BinaryReader::require(rest.size() > inputs);
   const std::span<const Blob> results = rest.first(rest.size() - inputs);
   check_fit_results(plan->portfolio, results);

@@ -9,6 +9,7 @@
 #include "ml/ensemble/decision_tuning.h"
 #include "ml/predictor.h"
 #include "model/evaluation/leaderboard.h"
+#include "model/evaluation/totals.h"
 #include "model/evaluation/trained_model.h"
 #include "model/formats/shard_blob.h"
 #include "protocol/row_mask.h"
@@ -166,7 +167,7 @@ Measurement measure_with(const ml::Decision& decision,
     rows += formats::view_shard(*load(shard).bytes).rows;
   }
   RowScorer scorer(specification, decision, rows);
-  ml::Predictor predictor(specification.learner()->problem(),
+  ml::Predictor predictor(trained_problem(specification, trained),
                           trained.members,
                           trained_crosses(specification, trained.members, load));
   for (std::size_t n = 0; n < shards.size(); ++n) {

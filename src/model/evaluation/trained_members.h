@@ -14,7 +14,8 @@ namespace gradmill::evaluation {
 
 struct TrainedMembers {
   std::vector<ml::WeightedMember> members{};
-  ml::Selection selection{};  ///< Empty for training in rounds.
+  ml::Selection selection{};      ///< Empty for training in rounds.
+  std::vector<double> offsets{};  ///< Those that have been applied; see totals.h.
 };
 
 /// Decodes the fit records in `results`, which must outlive them. Throws Error(kInvalidInput).

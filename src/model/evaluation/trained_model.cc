@@ -15,6 +15,7 @@
 #include "ml/config_names.h"
 #include "model/evaluation/difficulty.h"
 #include "model/evaluation/prediction_intervals.h"
+#include "model/evaluation/totals.h"
 #include "protocol/model_metadata.h"
 #include "protocol/promotion.h"
 
@@ -272,8 +273,9 @@ std::vector<std::string> labels_of(const JobSpecification& specification) {
 formats::ModelFile trained_model(const JobSpecification& specification,
                                  const Outcome& outcome,
                                  const TrainedMembers& trained) {
-  formats::ModelFile model = {
-      specification.learner()->problem(), trained.members, job_metadata(specification, outcome)};
+  formats::ModelFile model = {trained_problem(specification, trained),
+                              trained.members,
+                              job_metadata(specification, outcome)};
   formats::store_decision(outcome.decision, model);
   model.metadata["hyperparameters"] = hyperparameters_text(specification, trained.selection);
   if (const EnsemblePlan* const plan = specification.ensemble();

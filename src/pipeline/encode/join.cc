@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <bitset>
+#include <cmath>
 #include <deque>
 #include <numeric>
 
@@ -13,6 +14,7 @@
 #include "pipeline/encode/partition_encoding.h"
 #include "pipeline/encode/shard_stages.h"
 #include "pipeline/plan/head_recipe.h"
+#include "pipeline/plan/metric_choice.h"
 #include "pipeline/plan/outliers.h"
 #include "pipeline/plan/plan_notes.h"
 #include "pipeline/plan/sample_weights.h"
@@ -100,6 +102,7 @@ class Join {
       report_validation_table();
     }
     standardize();
+    set_target_means();
     relax_convergence_test();
     if (plan_.join.reports_repeats) {
       RepeatedRows repeats = repeated_rows_of({hashes_, occurrences_});
@@ -232,7 +235,7 @@ class Join {
                        size_of(group)});
     }
     for (auto group = groups_.begin(); StageOutput& output : runner_.run(std::move(calls))) {
-      group->joined = decode_binary<JoinedShards>(stage_result(runner_.load(output.result)));
+      group->joined = decode_joined_shards(stage_result(runner_.load(output.result)));
       group->shards = std::move(output.parts);
       BinaryReader::require(group->shards.size() == group->request.stripes.size() &&
                             group->shards.size() == group->joined.rows.size());
@@ -424,6 +427,30 @@ class Join {
     }
     for (ml::LearnerPtr& candidate : plan_.specification.ensemble()->portfolio.candidates) {
       candidate = candidate->with_moments(moments);
+    }
+  }
+
+  /// Class weights ask for other totals, and a loss for a median or a logarithm has none.
+  void set_target_means() {
+    EnsemblePlan* const ensemble = plan_.specification.ensemble();
+    if (ensemble == nullptr || !options_.class_weights.empty() ||
+        !estimates_mean(options_.metric)) {
+      return;
+    }
+    std::vector<double> sums(1 + ensemble->portfolio.problem().outputs);
+    for (const ShardGroup& group : groups_) {
+      if (const std::vector<double>& own = group.joined.label_sums; group.is_training) {
+        BinaryReader::require(own.size() <= sums.size());
+        if (own.empty()) {
+          return;
+        }
+        std::ranges::transform(own, sums, sums.begin(), std::plus());
+      }
+    }
+    if (std::ranges::all_of(sums, [](double sum) { return std::isfinite(sum); })) {
+      for (const double sum : std::span(sums).subspan(1)) {
+        ensemble->target_means.push_back(sum / sums[0]);
+      }
     }
   }
 

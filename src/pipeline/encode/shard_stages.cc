@@ -115,6 +115,23 @@ Blob join_shard(std::span<const Blob> blobs,
   return store_joined_shard(merge_by_rank(stripes));
 }
 
+/// See JoinedShards::label_sums.
+void add_label_sums(const formats::ShardView& rows, std::vector<double>& sums) {
+  sums.resize(std::max<std::size_t>(sums.size(), 1 + rows.classes + rows.target_count));
+  for (std::size_t row = 0; row < rows.rows; ++row) {
+    const double weight = section_value(rows.weights, row, 1.0F);
+    sums[0] += weight;
+    if (rows.target_count == 0) {
+      const std::size_t label = section_value<std::uint16_t>(rows.labels, row);
+      BinaryReader::require(label < rows.classes);
+      sums[1 + label] += weight;
+    }
+    for (std::size_t k = 0; k < rows.target_count; ++k) {
+      sums[1 + k] += weight * section_value<double>(rows.targets, row * rows.target_count + k);
+    }
+  }
+}
+
 }  // namespace
 
 JoinedShards join_shards(const JoinRequest& request,
@@ -135,6 +152,7 @@ JoinedShards join_shards(const JoinRequest& request,
     joined.features = view.features;
     joined.has_floats |= view.has_floats;
     add_column_sums(shard, request.moments, {}, joined.sums);
+    add_label_sums(view, joined.label_sums);
     if (request.sampled_shards > 0) {
       sample_targets(shard, request.sampled_shards, joined.sampled_targets);
     }
@@ -144,7 +162,17 @@ JoinedShards join_shards(const JoinRequest& request,
 }
 
 std::string join_stage(const job::StageInput& input) {
-  return encode_binary(join_shards(decode_binary<JoinRequest>(input.request), input));
+  const JoinedShards joined = join_shards(decode_binary<JoinRequest>(input.request), input);
+  return encode_binary(std::pair(joined, joined.label_sums));
+}
+
+JoinedShards decode_joined_shards(std::string_view bytes) {
+  BinaryReader reader{bytes};
+  auto joined = reader.next<JoinedShards>();
+  if (!reader.rest.empty()) {  // The results in a store of schema 5 have no such sums.
+    reader.read(joined.label_sums);
+  }
+  return joined;
 }
 
 std::string recount_stage(const job::StageInput& input) {

@@ -29,6 +29,9 @@ struct JoinedShards {
   std::vector<double> sums{};
   std::vector<std::vector<double>> sampled_targets{};
   std::vector<std::vector<std::uint64_t>> hashes{};  ///< For each shard.
+  /// The sum of the rows' weights, followed by the weighted sum of each class or target. Classes
+  /// after the last that occurs are omitted.
+  std::vector<double> label_sums{};
 };
 
 /// A second pass, for what depends on the first. The attachments are the shards and then, if it
@@ -81,6 +84,9 @@ struct TextEmbedder {
 [[nodiscard]] JoinedShards join_shards(const JoinRequest& request,
                                        const job::StageInput& input,
                                        const TextEmbedder& embedder = {});
+
+/// Parses the result of join_stage(). Throws Error(kInvalidInput) for malformed bytes.
+[[nodiscard]] JoinedShards decode_joined_shards(std::string_view bytes);
 
 /// The Stages that return a JoinedShards and a Recount.
 [[nodiscard]] std::string join_stage(const job::StageInput& input);

@@ -68,11 +68,14 @@ Diagnostic wide_range_note(const TargetProfile& targets) {
 
 }  // namespace
 
+bool estimates_mean(const std::string& metric) {
+  return metric != "mae" && metric != "rmsle" && metric != "mape";
+}
+
 std::optional<ml::OutputTransform> output_for_metric(const DataShape& data,
                                                      const std::string& metric) {
   const TargetProfile& targets = data.targets;
-  if (ml::has_classes(data.objective) ||
-      (metric != "mae" && metric != "rmsle" && metric != "mape")) {
+  if (ml::has_classes(data.objective) || estimates_mean(metric)) {
     return std::nullopt;
   }
   const auto undefined_for = [&](const char* what) {

@@ -9,6 +9,9 @@
 
 namespace gradmill::pipeline {
 
+/// Returns whether the best prediction for a metric, which may be empty, is the mean.
+[[nodiscard]] bool estimates_mean(const std::string& metric);
+
 /// Returns the output transform whose loss matches `metric`, or nullopt if the mean is to be
 /// estimated. Throws Error(kInvalidInput) if the metric is undefined for the targets.
 [[nodiscard]] std::optional<ml::OutputTransform> output_for_metric(const DataShape& data,

@@ -1,5 +1,6 @@
 // Plans one network that is trained in explicit rounds.
 #include <algorithm>
+#include <cmath>
 
 #include <fmt/core.h>
 
@@ -13,7 +14,20 @@
 namespace gradmill::pipeline {
 namespace {
 
-RoundsPlan configure_rounds(const DataShape& data, const TrainingOptions& options) {
+/// Returns whether label smoothing changes the mean probability of a class by more than 2 %.
+bool distorts_class_shares(const table::Schema& schema, double smoothing) {
+  double mean = 0;
+  for (const table::ValueFrequency& label : schema.classes) {
+    mean += static_cast<double>(label.rows) / static_cast<double>(schema.classes.size());
+  }
+  return std::ranges::any_of(schema.classes, [&](const table::ValueFrequency& label) {
+    return smoothing * std::abs(mean / static_cast<double>(label.rows) - 1) > 0.02;
+  });
+}
+
+RoundsPlan configure_rounds(const DataShape& data,
+                            const table::Schema& schema,
+                            const TrainingOptions& options) {
   RoundsPlan plan;
   plan.rule = options.rule;
   plan.rule.topology = {{data.features, data.outputs}};
@@ -26,7 +40,8 @@ RoundsPlan configure_rounds(const DataShape& data, const TrainingOptions& option
   plan.early_stop = options.early_stop;
   plan.keep_best = !options.shards_by_file();
   const bool has_classes = ml::has_classes(data.objective);
-  if (!has_classes && !options.given.contains("label-smoothing")) {
+  if (!options.given.contains("label-smoothing") &&
+      (!has_classes || distorts_class_shares(schema, plan.rule.label_smoothing))) {
     plan.rule.label_smoothing = 0;
   }
   if (data.targets.is_multi_label) {
@@ -98,7 +113,7 @@ Training plan_rounds(Planning& planning) {
   }
   const DataShape& shape = training.shape =
       fit_encoder(planning, profile.extrapolate(planning.rows.size() + training.held_out.size()));
-  const RoundsPlan plan = configure_rounds(shape, options);
+  const RoundsPlan plan = configure_rounds(shape, planning.schema, options);
   check_data_scopes(shape, options, !holds_out);
   check_learners(shape, options);
   training.specification.plan = plan;

@@ -10,6 +10,7 @@
 #include "ml/activation_name.h"
 #include "ml/inputs/periodic_embedding.h"
 #include "ml/member_settings.h"
+#include "ml/parameter_bytes.h"
 
 namespace gradmill::ml {
 namespace {
@@ -117,6 +118,17 @@ MemberPtr load_network(const Problem& problem,
   return std::make_shared<MlpMember>(std::move(spec), activation, precision, std::move(parameters));
 }
 
+template <class T>
+std::string with_added_values(std::string_view bytes,
+                              std::size_t first,
+                              std::span<const double> added) {
+  std::vector<T> parameters = parameters_from<T>(bytes);
+  for (std::size_t k = 0; k < added.size(); ++k) {
+    parameters[first + k] += static_cast<T>(added[k]);
+  }
+  return bytes_from<T>(parameters);
+}
+
 }  // namespace
 
 MlpMember::MlpMember(MemberSpec spec,
@@ -169,6 +181,14 @@ std::vector<Tensor> MlpMember::tensors() const {
     rest.remove_prefix(tensor.data.size());
   }
   return all;
+}
+
+MemberPtr MlpMember::with_logit_offsets(std::span<const double> offsets) const {
+  const auto add =
+      precision_ == Precision::kFloat ? &with_added_values<float> : &with_added_values<double>;
+  const std::size_t bias = layer_views(spec_.topology).back().bias;
+  return std::make_shared<MlpMember>(
+      spec_, activation_, precision_, add(parameters_, bias, offsets));
 }
 
 MemberPtr make_mlp_member(const TrainingConfig& config, std::string parameters) {

@@ -30,6 +30,7 @@ class MlpMember final : public Member {
   [[nodiscard]] MemberSettings settings() const override;
   [[nodiscard]] std::uint32_t cross_inputs() const override { return spec_.inputs.cross_inputs; }
   [[nodiscard]] double latency() const override { return network_latency(spec_); }
+  [[nodiscard]] MemberPtr with_logit_offsets(std::span<const double> offsets) const override;
   [[nodiscard]] std::unique_ptr<const PreparedMember> prepare(
       const Problem& problem) const override;
 

@@ -187,6 +187,16 @@ double TreeMember::latency() const {
                         static_cast<double>(parameters_.forest.trees()) * spec_.depth);
 }
 
+MemberPtr TreeMember::with_logit_offsets(std::span<const double> offsets) const {
+  TreeParameters shifted = parameters_;
+  // Of two classes, only the second has trees.
+  const std::size_t first = offsets.size() - shifted.bias.size();
+  for (std::size_t k = 0; k < shifted.bias.size(); ++k) {
+    shifted.bias[k] += static_cast<float>(offsets[first + k] - (first > 0 ? offsets[0] : 0));
+  }
+  return std::make_shared<const TreeMember>(spec_, std::move(shifted));
+}
+
 std::unique_ptr<const PreparedMember> TreeMember::prepare(const Problem& /*problem*/) const {
   return std::make_unique<PreparedTrees>(spec_, parameters_);
 }

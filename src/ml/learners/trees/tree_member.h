@@ -56,6 +56,7 @@ class TreeMember final : public Member {
   [[nodiscard]] MemberSettings settings() const override;
   [[nodiscard]] std::uint32_t cross_inputs() const override { return spec_.inputs.cross_inputs; }
   [[nodiscard]] double latency() const override;
+  [[nodiscard]] MemberPtr with_logit_offsets(std::span<const double> offsets) const override;
   [[nodiscard]] std::unique_ptr<const PreparedMember> prepare(
       const Problem& problem) const override;
 
