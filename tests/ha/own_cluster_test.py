@@ -71,7 +71,7 @@ class OwnCluster(unittest.TestCase):
         state = self.enterContext(tempfile.TemporaryDirectory())
         os.chown(state, 65534, -1)
         as_nobody = ["setpriv", "--reuid=65534", "--inh-caps=+dac_override", "--ambient-caps=+dac_override"]
-        command = [*as_nobody, BIN / "coordinator", port, "random", "--state-dir", state]
+        command = [*as_nobody, BIN / "coordinator", port, "random", "--state-dir", state, "--insecure"]
         foreign = self.user.add_server("foreign", 0, command, lambda server: "listening on" in server.log())
         self.addCleanup(foreign.stop)
         foreign.start()

@@ -198,8 +198,43 @@ class OtherLocalAccounts(Case):
                                   executable=f"/proc/self/fd/{program.fileno()}", pass_fds=[program.fileno()],
                                   input="another password\n", capture_output=True, text=True, timeout=60)
 
-    def test_the_first_user_closes_the_rpc_port_to_all_but_the_owner(self):
-        self.start(nodes=0)
+    def get_as_nobody(self, path, *headers):
+        """Returns the status and the body of a request by the account `nobody`."""
+        done = subprocess.run(["curl", "-q", "-s", "--noproxy", "*", "--max-time", "20", "-w", "%{http_code}",
+                               *(f"-H{header}" for header in headers), f"http://127.0.0.1:{self.port}{path}"],
+                              user=65534, cwd="/", capture_output=True, text=True)
+        return int(done.stdout[-3:]), done.stdout[:-3]
+
+    def test_cannot_use_gradmill_up_without_a_login(self):
+        up = self.launch([BIN / "gradmill", "up", "--http", "0", "--port", "0", "--nodes", "1", "--state-dir", "state",
+                          "--no-open"], r"GRADMILL_COORDINATOR=(\S+)\n")
+        self.address, self.port = up.address, int(re.search(r"web UI at \S+:(\d+)", up.log())[1])
+        self.upload()
+        websocket = ["Connection: Upgrade", "Upgrade: websocket", "Sec-WebSocket-Version: 13",
+                     "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ=="]
+        for request in (["/"], ["/metrics"], ["/api/v1/files"], ["/v2"], ["/api/v1/events", *websocket]):
+            self.ok("GET " + request[0])
+            status, body = self.get_as_nobody(*request)
+            self.assertEqual(status, 403, request)
+            self.assertIn("only the local account that started it", body)
+        for words in (["job", "list"], ["user", "add", "mallory"]):
+            done = self.as_nobody(*words)
+            self.assertEqual(done.returncode, 5, done.stderr)
+            self.assertIn("only the local account that started it", done.stderr)
+        cookie = self.add_user("admin")["Cookie"]
+        self.assertEqual(self.get_as_nobody("/api/v1/files")[0], 401)
+        self.assertEqual(self.get_as_nobody("/api/v1/files", "Cookie: " + cookie)[0], 200)
+
+    def test_cannot_use_servers_that_were_started_by_hand(self):
+        self.start()
+        self.assertEqual(self.get_as_nobody("/api/v1/jobs")[0], 403)
+        self.assertEqual(self.as_nobody("job", "list").returncode, 5)
+        self.address = self.node.address
+        self.assertIn("only from its own local account", self.as_nobody("job", "list").stderr)
+
+    def test_the_first_user_closes_an_insecure_rpc_port_to_all_but_the_owner(self):
+        self.start("--insecure", nodes=0)
+        self.assertEqual(self.get_as_nobody("/api/v1/jobs")[0], 200)
         self.assertEqual(self.as_nobody("job", "list").returncode, 0)
         self.add_user("admin")
         for words in (["user", "password", "admin"], ["user", "add", "mallory"], ["job", "list"]):

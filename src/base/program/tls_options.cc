@@ -48,8 +48,9 @@ std::optional<TlsFiles> read_tls_options(const Arguments& arguments) {
 
 void add_server_tls_options(CommandLine& line) {
   add_tls_options(line, {});
-  line.flag("--insecure",
-            "allow remote access without TLS; anyone who can connect has full control");
+  line.flag(
+      "--insecure",
+      "allow other machines and accounts without TLS; anyone who can connect has full control");
 }
 
 std::optional<TlsFiles> read_server_tls_options(const Arguments& arguments,

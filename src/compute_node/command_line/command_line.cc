@@ -62,7 +62,8 @@ program::CommandLine command_line() {
               std::nullopt,
               "address that coordinators connect to (default: --host and <port>)")
       .flag("--same-account-only",
-            "accept only coordinators that run on this machine as the same user")
+            "accept only coordinators that run on this machine as the same user (default: on, "
+            "unless the node has TLS or --insecure)")
       .flag("--enable-fault-injection", "allow clients to inject faults; see gradmill help fault");
   program::add_server_tls_options(line);
   program::add_coordinators_option(line);
@@ -183,7 +184,6 @@ std::optional<ServeRequest> parse_command_line(const std::vector<std::string>& w
   request.options.model_cache_bytes = arguments->integer("--model-cache-bytes", 0, INT64_MAX);
   request.join = join_request(*arguments);
   request.seed = arguments->integer("--seed", 0, UINT64_MAX);
-  request.same_account_only = arguments->flag("--same-account-only");
   request.fault_injection = arguments->flag("--enable-fault-injection");
   request.clients_max = read_clients_max(*arguments, request.options.slots);
   request.listen = {arguments->host("--host"), port};
@@ -194,6 +194,9 @@ std::optional<ServeRequest> parse_command_line(const std::vector<std::string>& w
     throw invalid_input(
         "--token and --credentials-dir cannot be used with --tls-cert or --insecure");
   }
+  const bool has_tls = request.tls || request.join.enrolls();
+  request.same_account_only =
+      arguments->flag("--same-account-only") || (!has_tls && !arguments->flag("--insecure"));
   request.coordinators = arguments->names(kCoordinatorsOption);
   return request;
 }

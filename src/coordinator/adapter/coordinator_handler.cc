@@ -31,7 +31,7 @@ class CoordinatorHandler final : public CheckedHandler,
                                  public ModelHandler,
                                  public UserHandler {
  public:
-  explicit CoordinatorHandler(std::unique_ptr<ClientSession> session)
+  explicit CoordinatorHandler(std::unique_ptr<ClientSession> session, bool is_refused = false)
       : BlobHandler(*session),
         ClusterHandler(*session),
         EnrollmentHandler(*session),
@@ -39,7 +39,8 @@ class CoordinatorHandler final : public CheckedHandler,
         JobHandler(*session),
         ModelHandler(*session),
         UserHandler(*session),
-        session_(std::move(session)) {}
+        session_(std::move(session)),
+        is_refused_(is_refused) {}
 
   [[nodiscard]] std::string party_of(const std::string& call) const override {
     return session_->caller().party_of(call);
@@ -49,6 +50,13 @@ class CoordinatorHandler final : public CheckedHandler,
       gate_.check();
     }
     session_->allow(rule.method, rule.right);
+    if (is_refused_) {
+      wire::NotAllowed refusal;
+      refusal.message =
+          "this cluster serves only the local account that started it; use that account, or share "
+          "the cluster over TLS with gradmill up --host HOST or the coordinator's --auto-tls";
+      throw refusal;
+    }
   }
 
   void hello(wire::HelloResponse& response, const wire::HelloRequest& request) override {
@@ -61,6 +69,7 @@ class CoordinatorHandler final : public CheckedHandler,
   }
 
   const std::unique_ptr<ClientSession> session_;
+  const bool is_refused_;  // The peer is another account, which may not call anything.
   wire::HelloGate gate_;
 };
 
@@ -68,11 +77,13 @@ class ProcessorFactory final : public apache::thrift::TProcessorFactory {
  public:
   ProcessorFactory(std::function<CoordinatorParts()> parts,
                    int clients_max,
-                   std::shared_ptr<const AccessList> access)
+                   std::shared_ptr<const AccessList> access,
+                   bool same_account_only)
       : parts_(std::move(parts)),
         waits_(rpc::long_polls_max(clients_max)),
         calls_(rpc::connections_max(clients_max), kConnectionAlpha),
-        access_(std::move(access)) {}
+        access_(std::move(access)),
+        same_account_only_(same_account_only) {}
   std::shared_ptr<apache::thrift::TProcessor> getProcessor(
       const apache::thrift::TConnectionInfo& connection) override {
     const CoordinatorParts parts = parts_();
@@ -88,9 +99,10 @@ class ProcessorFactory final : public apache::thrift::TProcessorFactory {
     if (parts.enrollments != nullptr) {
       caller.user = parts.enrollments->owner_of(caller.name);
     }
+    const bool is_refused = same_account_only_ && caller.is_anonymous;
     return make_checking_processor(
         std::make_shared<CoordinatorHandler>(
-            std::make_unique<ClientSession>(parts, waits_, std::move(caller))),
+            std::make_unique<ClientSession>(parts, waits_, std::move(caller)), is_refused),
         calls_);
   }
 
@@ -99,6 +111,7 @@ class ProcessorFactory final : public apache::thrift::TProcessorFactory {
   WaitPlaces waits_;
   ByteBudget calls_;
   const std::shared_ptr<const AccessList> access_;
+  const bool same_account_only_;
 };
 
 }  // namespace
@@ -106,8 +119,10 @@ class ProcessorFactory final : public apache::thrift::TProcessorFactory {
 std::shared_ptr<apache::thrift::TProcessorFactory> make_coordinator_handlers(
     std::function<CoordinatorParts()> parts,
     int clients_max,
-    std::shared_ptr<const AccessList> access) {
-  return std::make_shared<ProcessorFactory>(std::move(parts), clients_max, std::move(access));
+    std::shared_ptr<const AccessList> access,
+    bool same_account_only) {
+  return std::make_shared<ProcessorFactory>(
+      std::move(parts), clients_max, std::move(access), same_account_only);
 }
 
 std::unique_ptr<wire::CoordinatorServiceIf> make_coordinator_service(const CoordinatorParts& parts,

@@ -45,11 +45,12 @@ using WaitPlaces = std::counting_semaphore<>;
 /// Creates a handler per connection from the result of `parts`, which must outlive the handlers. No
 /// caller can occupy all `clients_max` connections, and long polls beyond a limit return at once.
 /// With TLS, the enrollments or else `access` define the peers' rights. Without TLS, the
-/// coordinator's own account may do everything, and so may other peers unless
-/// Accounts::requires_authentication().
+/// coordinator's own account may do everything. So may other peers, unless `same_account_only` is
+/// set or Accounts::requires_authentication().
 [[nodiscard]] std::shared_ptr<apache::thrift::TProcessorFactory> make_coordinator_handlers(
     std::function<CoordinatorParts()> parts,
     int clients_max,
-    std::shared_ptr<const AccessList> access = nullptr);
+    std::shared_ptr<const AccessList> access = nullptr,
+    bool same_account_only = false);
 
 }  // namespace gradmill::coordinator

@@ -18,8 +18,17 @@ Gate::Gate(const SiteOptions& options,
   std::generate(names_.begin(), names_.end(), [] { return std::make_shared<ByteBudget>(1); });
 }
 
+void Gate::check_source(const http::Request& request) const {
+  source_.check(request);
+  if (request.is_from_other_account && !accounts_.requires_authentication()) {
+    throw http::HttpError(403,
+                          "this cluster serves only the local account that started it; to share "
+                          "it, that account can create a user with gradmill user add NAME");
+  }
+}
+
 Principal Gate::identify(const http::Request& request) const {
-  if (!accounts_.requires_authentication()) {
+  if (!accounts_.requires_authentication() && !request.is_from_other_account) {
     return {.role = Role::ADMIN};
   }
   return accounts_.by_token(rest::bearer_token(request).value_or(request.cookie(cookie_)))

@@ -22,10 +22,12 @@ class Gate {
   /// `accounts` must outlive the gate; `tls` may be null.
   Gate(const SiteOptions& options, std::shared_ptr<const rpc::TlsContext> tls, Accounts& accounts);
 
-  /// Rejects DNS rebinding and cross-site request forgery.
-  void check_source(const http::Request& request) const { source_.check(request); }
+  /// Rejects DNS rebinding and cross-site request forgery, and other accounts while they cannot
+  /// sign in.
+  void check_source(const http::Request& request) const;
   /// Authenticates the request's bearer token or cookie. The principal has no role if that fails,
-  /// and is an anonymous admin if authentication is not required.
+  /// and is an anonymous admin if it is the coordinator's account and authentication is not
+  /// required.
   [[nodiscard]] Principal identify(const http::Request& request) const;
   /// Throws 401 if the principal has no role, and Error(kNotAllowed) if the role is too low.
   void check_right(const Principal& principal, Right right) const;

@@ -292,6 +292,7 @@ std::optional<ServeRequest> parse_command_line(const std::vector<std::string>& w
     request.tls = program::read_server_tls_options(
         *arguments, request.listen.host, {kNodesOption, kUsersOption});
   }
+  request.same_account_only = !request.has_tls() && !arguments->flag("--insecure");
   request.http = read_http_options(*arguments);
   request.tls_nodes = arguments->names(kNodesOption);
   request.tls_users = arguments->names(kUsersOption);

@@ -37,6 +37,7 @@ struct ServeRequest {
   bool node_list_given = false;            ///< If false, the node list file is optional.
   bool forget_joined = false;              ///< Whether to drop the stored nodes that had joined.
   bool fault_injection = false;            ///< Whether clients may inject faults.
+  bool same_account_only = false;          ///< Set unless there is TLS or --insecure.
   std::optional<TlsFiles> tls;             ///< The operator's own certificate.
   std::optional<AutoTlsOptions> auto_tls;  ///< Excludes `tls`.
   std::vector<std::string> tls_nodes;      ///< Certificate names accepted as compute nodes.

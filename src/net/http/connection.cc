@@ -1,5 +1,7 @@
 #include "net/http/connection.h"
 
+#include <unistd.h>
+
 #include <optional>
 #include <utility>
 
@@ -29,12 +31,14 @@ class Connection final : public Exchange {
              const rpc::ConnectionLimits& limits,
              std::shared_ptr<ByteBudget> budget,
              const RequestReservation::SharedBudgets& budgets,
-             Handler& handler)
+             Handler& handler,
+             bool checks_account)
       : socket_(socket),
         limits_(limits),
         reservation_(std::move(budget), budgets),
         handler_(handler) {
     request_.peer = parse_address(socket.getOrigin()).value_or(Address()).host;
+    request_.is_from_other_account = checks_account && socket.peer_uid() != ::geteuid();
     socket.limit_unsent(kTransferChunkBytes);
   }
 
@@ -285,11 +289,12 @@ class Connection final : public Exchange {
 
 }  // namespace
 
-rpc::ApplicationProtocol make_protocol(const std::function<Handler&()>& handler) {
+rpc::ApplicationProtocol make_protocol(const std::function<Handler&()>& handler,
+                                       bool checks_accounts) {
   const auto serve =
-      [handler, budgets = RequestReservation::SharedBudgets()](
+      [handler, checks_accounts, budgets = RequestReservation::SharedBudgets()](
           const auto& socket, const rpc::ConnectionLimits& limits, const auto& budget) {
-        Connection(*socket, limits, budget, budgets, handler()).serve();
+        Connection(*socket, limits, budget, budgets, handler(), checks_accounts).serve();
       };
   const auto refuse = [handler](const auto& socket) {
     const Response response = handler().error_response(

@@ -31,7 +31,9 @@ class Handler {
 };
 
 /// Returns the callbacks that make an rpc::Server serve HTTP. `handler` is called once for each
-/// connection, and the Handler that it returns must outlive the server.
-[[nodiscard]] rpc::ApplicationProtocol make_protocol(const std::function<Handler&()>& handler);
+/// connection, and the Handler that it returns must outlive the server. `checks_accounts` enables
+/// Request::is_from_other_account, which costs a query of the kernel for each connection.
+[[nodiscard]] rpc::ApplicationProtocol make_protocol(const std::function<Handler&()>& handler,
+                                                     bool checks_accounts = false);
 
 }  // namespace gradmill::http

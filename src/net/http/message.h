@@ -27,6 +27,9 @@ struct Request {
   Fields headers;     ///< The header fields, with names converted to lower case.
   std::string peer;   ///< The client's IP address, without the port.
   bool has_body = false;
+  /// Whether the server checks accounts (see make_protocol()), and the client is not a local
+  /// process with the server's user id.
+  bool is_from_other_account = false;
 
   /// Returns the value of the first header called `name` (in lower case), or "" if it is absent.
   [[nodiscard]] std::string_view header(std::string_view name) const;

@@ -61,7 +61,7 @@ std::optional<uid_t> local_peer_uid(int fd) {
     return std::nullopt;
   }
   // A closed socket is reported as owned by root, and the lookup can also match a listening socket.
-  if (response.payload.idiag_state != TCP_ESTABLISHED || response.payload.idiag_inode == 0) {
+  if (response.payload.idiag_state == TCP_LISTEN || response.payload.idiag_inode == 0) {
     return std::nullopt;
   }
   return response.payload.idiag_uid;
