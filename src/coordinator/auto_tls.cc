@@ -67,9 +67,33 @@ AutoTls::AutoTls(const ServeRequest& request, const Protection& protection)
 }
 
 void AutoTls::load_authority(Store& store) {
-  if (request_.auto_tls && !authority_) {
-    start(pki::Authority(store.authority(pki::Authority::generate())));
+  if (!request_.auto_tls || !request_.auto_tls->ca_cert.empty()) {
+    return;
   }
+  const std::vector<std::string> hosts = certificate_hosts(request_);
+  bool is_replaced = false;
+  const pki::Authority authority(store.update_authority([&](const std::string& stored) {
+    std::string updated = stored.empty() ? pki::Authority::generate(hosts)
+                                         : pki::Authority(stored).constrained_to(hosts);
+    is_replaced = !stored.empty() && updated != stored;
+    return updated;
+  }));
+  if (is_replaced) {
+    log_event({.level = LogLevel::kWarning,
+               .event = "ca_replaced",
+               .message = "the CA has a new certificate, which is limited to this cluster's host "
+                          "names; in browsers and for curl, replace the old one by the web UI's "
+                          "/ca.crt. Nodes, logins and tokens remain valid"});
+  }
+  if (!authority_ || authority_->fingerprint() != authority.fingerprint()) {
+    start(authority);
+  }
+}
+
+void AutoTls::refresh_authority(Store& store) try {
+  load_authority(store);
+} catch (const Error& error) {
+  log_event({.level = LogLevel::kWarning, .event = "ca_refresh_failed", .message = error.what()});
 }
 
 std::unique_ptr<Enrollments> AutoTls::make_enrollments(CredentialStore& store,
@@ -91,12 +115,13 @@ std::unique_ptr<Enrollments> AutoTls::make_enrollments(CredentialStore& store,
 
 void AutoTls::start(const pki::Authority& authority) {
   for (const StaticToken& given : request_.auto_tls->tokens) {
-    if (given.token.ca_fingerprint != authority.fingerprint()) {
+    if (!authority.has_fingerprint(given.token.ca_fingerprint)) {
       throw invalid_input(given.option + " is for another CA; this cluster's fingerprint is " +
                           authority.fingerprint());
     }
   }
   install_certificate(authority);
+  renewer_ = {};  // An earlier thread reads `authority_`.
   authority_ = authority;
   log_event({.event = "ca_loaded",
              .fields = {{"fingerprint", authority.fingerprint()}},
@@ -107,14 +132,21 @@ void AutoTls::start(const pki::Authority& authority) {
 
 void AutoTls::install_certificate(const pki::Authority& authority) const {
   const std::string key = pki::generate_key();
-  const pki::CertificateProfile profile{.name = pki::kCoordinatorName,
-                                        .lifetime = request_.auto_tls->certificate_lifetime,
-                                        .is_server = true,
-                                        .hosts = certificate_hosts(request_)};
-  const TlsCredentials credentials{
-      authority.issue(pki::signing_request(key), profile), key, authority.certificate()};
-  protection_.context->install(credentials);
-  protection_.of_page->install(credentials);
+  const auto issue = [&](const std::vector<std::string>& hosts) {
+    return authority.issue(pki::signing_request(key),
+                           {.name = pki::kCoordinatorName,
+                            .lifetime = request_.auto_tls->certificate_lifetime,
+                            .is_server = true,
+                            .hosts = hosts});
+  };
+  // RPC peers check only the name, but may trust an earlier certificate of the CA that does not
+  // permit today's hosts. A joiner looks for the certificate that its token names.
+  const std::string earlier = authority.earlier_certificates();
+  const std::vector<std::string> hosts = certificate_hosts(request_);
+  protection_.context->install({issue(earlier.empty() ? hosts : pki::loopback_hosts()) + earlier,
+                                key,
+                                authority.certificate()});
+  protection_.of_page->install({issue(hosts), key, authority.certificate()});
 }
 
 void AutoTls::keep_renewing(const std::stop_token& stop) {

@@ -22,8 +22,12 @@ class AutoTls {
   /// Loads --ca-cert, if it is set. The arguments must outlive this object.
   AutoTls(const ServeRequest& request, const Protection& protection);
 
-  /// Loads or creates the store's CA, unless there is a CA already. Needs no lease.
+  /// Without --ca-cert, loads or creates the store's CA, and adds this coordinator's hosts to its
+  /// name constraints. Needs no lease.
   void load_authority(Store& store);
+  /// Loads the CA again, because another coordinator may have added hosts and issued tokens that
+  /// name the new certificate. Keeps the loaded CA if the store fails.
+  void refresh_authority(Store& store);
 
   /// Loads the leader's credentials and writes --admin-token-file. Call load_authority() first.
   /// Returns null without --auto-tls. The arguments must outlive the result.

@@ -187,7 +187,8 @@ struct Services {
 /// Binds the HTTP port, and updates `http` with the actual port and connection limit.
 std::unique_ptr<rpc::Server> make_page_server(web::SiteOptions& http,
                                               const Protection& protection,
-                                              http::Handler& handler) {
+                                              http::Handler& handler,
+                                              bool checks_accounts) {
   // Browsers must leave descriptors for nodes and other clients. Each may have a temporary file,
   // too.
   http.clients_max = static_cast<int>(
@@ -198,7 +199,7 @@ std::unique_ptr<rpc::Server> make_page_server(web::SiteOptions& http,
                          .tls = protection.of_page,
                          .clients_max = http.clients_max,
                          .message_bytes_max = http::kRequestsBytesMax},
-      http::make_protocol([&]() -> http::Handler& { return handler; }));
+      http::make_protocol([&]() -> http::Handler& { return handler; }, checks_accounts));
   http.address.port = server->port();
   return server;
 }
@@ -210,11 +211,14 @@ void announce_page(const ServeRequest& request, bool lacks_users) {
       {.event = "page", .fields = {{"url", url}}, .message = "web UI at " + url, .plain = true});
   if (lacks_users) {
     log_event({.event = "no_users",
-               .message = request.http->is_open_without_users
-                              ? "no users are defined: anyone who can reach the web UI has full "
-                                "access; create a user with gradmill user add NAME"
-                              : "the web UI rejects all requests until you create a user with "
-                                "gradmill user add NAME",
+               .message = !request.http->is_open_without_users
+                              ? "the web UI rejects all requests until you create a user with "
+                                "gradmill user add NAME"
+                          : request.same_account_only
+                              ? "only this account can use the cluster; to share the web UI, "
+                                "create a user with gradmill user add NAME"
+                              : "no users are defined: anyone who can reach the web UI has full "
+                                "access; create a user with gradmill user add NAME",
                .plain = true});
   }
 }
@@ -238,9 +242,12 @@ class Application {
                 with_rpc_referral([this] { return referral(); },
                                   make_coordinator_handlers([this] { return services_->parts(); },
                                                             request_.clients_max,
-                                                            protection_.access))),
-        page_(request_.http ? make_page_server(*request_.http, protection_, *http_handler_)
-                            : nullptr) {
+                                                            protection_.access,
+                                                            request_.same_account_only))),
+        page_(request_.http
+                  ? make_page_server(
+                        *request_.http, protection_, *http_handler_, request_.same_account_only)
+                  : nullptr) {
     request_.listen.port = server_.port();
     if (request_.fault_injection) {
       injector_.emplace(request_.options.scheduler.seed, request_.listen.text());
@@ -361,6 +368,7 @@ class Application {
     }
     if (state == LeaderElection::State::kElected && !has_services_) {
       try {
+        auto_tls_.refresh_authority(*store_);
         lead();
       } catch (const Error& error) {
         if (error.code() != ErrorCode::kUnavailable) {

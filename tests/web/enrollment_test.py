@@ -1,7 +1,9 @@
 """The coordinator's side of --auto-tls, tested with an independent Thrift client and X.509 library."""
 
 import base64
+import datetime
 import hashlib
+import ipaddress
 import secrets
 import ssl
 import subprocess
@@ -229,6 +231,44 @@ class Enrollment(Case):
         self.assert_fails(5, "was not signed by the CA", "gradmill", "login", impostor.address, "--token", token)
         self.assert_fails(5, "impostor", "gradmill", "login", self.address,
                           "--token", token.replace(fingerprint(self.ca), "0" * 64))
+
+    def is_trusted_for(self, name):
+        """Signs a certificate for `name` with the stored key, and returns whether openssl accepts it."""
+        [stored] = self.sql("SELECT CAST(content AS TEXT) FROM settings WHERE name = 'authority'")
+        now = datetime.datetime.now(datetime.UTC)
+        forged = x509.CertificateBuilder(
+            x509.load_pem_x509_certificate(self.ca.encode()).subject, x509.Name.from_rfc4514_string("CN=forged"),
+            new_key().public_key(), 1, now - datetime.timedelta(1), now + datetime.timedelta(1),
+        ).add_extension(x509.SubjectAlternativeName([name]), False)
+        key = serialization.load_pem_private_key(stored.encode(), None)
+        (self.folder / "ca.crt").write_text(self.ca)
+        done = subprocess.run(["openssl", "verify", "-CAfile", self.folder / "ca.crt"], text=True, capture_output=True,
+                              input=forged.sign(key, hashes.SHA256()).public_bytes(PEM).decode())
+        self.assertTrue(done.returncode == 0 or "permitted subtree violation" in done.stderr, done.stderr)
+        return done.returncode == 0
+
+    def test_the_ca_is_limited_to_its_hosts_and_gains_new_ones(self):
+        names = [x509.DNSName(name) for name in ("localhost", "one.example", "two.example", "bank.example")]
+        names += [x509.IPAddress(ipaddress.ip_address(ip)) for ip in ("::1", "192.0.2.7", "192.0.2.8", "2001:db8::1")]
+        self.start_with_auto_tls("--advertise", "One.example")
+        self.assertEqual([*map(self.is_trusted_for, names)], [1, 1, 0, 0, 1, 0, 0, 0])
+        first_ca, token = self.ca, self.token()["token"]
+        holder = self.enroll(token, True)
+        for replaces in (True, False):
+            self.kill(self.coordinator)
+            self.start("--auto-tls", "--advertise", "192.0.2.7", "--http-hosts", "two.example", nodes=0)
+            self.assertEqual("the CA has a new certificate" in self.coordinator.log(), replaces)
+        # Certificates, logins and tokens of the first CA certificate remain valid.
+        self.rpc(holder).renewCertificate(idl.RenewCertificateRequest(signing_request(holder.key)))
+        self.client("node", "list")
+        self.launch([BIN / "compute_node", "0", "0", "--join", self.address, "--token", token,
+                     "--credentials-dir", "node"], r"(receiving heartbeats)")
+        self.tls = ssl._create_unverified_context()
+        self.ca = self.ok("GET /ca.crt").decode()
+        self.assertNotEqual(self.ca, first_ca)
+        self.tls = ssl.create_default_context(cadata=self.ca)
+        self.ok("GET nodes")
+        self.assertEqual([*map(self.is_trusted_for, names)], [1, 1, 1, 0, 1, 1, 0, 0])
 
     def test_a_supplied_ca_and_static_tokens(self):
         subprocess.run([ROOT / "scripts/make-certs", "certs"], cwd=self.folder, check=True, capture_output=True)

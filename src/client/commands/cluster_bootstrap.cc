@@ -113,11 +113,15 @@ ClusterAccess ClusterBootstrap::create_access(const Address& local,
   const auto log_in = [&](const pki::JoinToken& token) {
     return pki::enroll(local, token, pki::Purpose::kClient, login_description());
   };
-  // The CA identifies this cluster even if --host or --port has changed since the last start.
-  const std::optional<TlsCredentials> saved = login_issued_by(admin_token.ca_fingerprint);
+  const pki::Enrolled unowned = log_in(admin_token);
+  // The CA's key identifies this cluster even if --host or --port has changed since the last start.
+  const std::optional<TlsCredentials> saved = login_issued_by(unowned.credentials.ca);
   const std::optional<pki::Enrolled> reused =
       saved ? renew_admin_login(local, *saved) : std::nullopt;
-  const pki::Enrolled admin = reused ? *reused : log_in(admin_token);
+  if (reused) {
+    pki::log_out(local, unowned.credentials);
+  }
+  const pki::Enrolled admin = reused.value_or(unowned);
   const bool is_in_use = !chosen_login_address().empty() ||
                          (!login_address().empty() && find_own_cluster(login_address()));
   pki::save_credentials(directory_, {admin.credentials, ""});

@@ -55,9 +55,10 @@ bool is_logged_in_to(const std::vector<Address>& coordinators) {
   });
 }
 
-std::optional<TlsCredentials> login_issued_by(const std::string& ca_fingerprint) {
+std::optional<TlsCredentials> login_issued_by(const std::string& ca) {
   const auto login = load_login();
-  return login && pki::inspect(login->credentials.ca).fingerprint == ca_fingerprint
+  return login && pki::inspect(login->credentials.ca).key_fingerprint ==
+                      pki::inspect(ca).key_fingerprint
              ? std::optional(login->credentials)
              : std::nullopt;
 }

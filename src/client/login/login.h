@@ -22,8 +22,8 @@ namespace gradmill::client {
 /// Returns whether the login is for one of `coordinators`.
 [[nodiscard]] bool is_logged_in_to(const std::vector<Address>& coordinators);
 
-/// Returns the login's credentials if the CA with this fingerprint has issued them.
-[[nodiscard]] std::optional<TlsCredentials> login_issued_by(const std::string& ca_fingerprint);
+/// Returns the login's credentials if they were issued with the key of the certificate `ca`.
+[[nodiscard]] std::optional<TlsCredentials> login_issued_by(const std::string& ca);
 
 /// Returns the login's credentials if it is for one of `coordinators`. Throws Error(kNotAllowed) if
 /// they have expired.

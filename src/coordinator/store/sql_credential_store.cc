@@ -39,16 +39,18 @@ std::unique_ptr<CredentialStore> make_credential_store(const Backend& backend) {
   return std::make_unique<SqlCredentialStore>(*backend.database);
 }
 
-std::string find_or_store_authority(const Backend& backend, const std::string& candidate) try {
-  // The row is written only once, so the write lock suffices and a standby needs no lease.
+std::string update_authority(const Backend& backend,
+                             const std::function<std::string(const std::string&)>& update) try {
+  // An update keeps the CA's key, so the write lock suffices and a standby needs no lease.
   const PooledConnection sql = backend.database->unfenced_writer();
   sql->begin_write();
-  const std::optional<std::string> stored = schema::kSettings.get(*sql, "authority");
-  if (!stored) {
-    schema::kSettings.put(*sql, {"authority", 0, candidate});
+  const std::string stored = schema::kSettings.get(*sql, "authority").value_or("");
+  std::string updated = update(stored);
+  if (updated != stored) {
+    schema::kSettings.put(*sql, {"authority", 0, updated});
   }
   sql->commit();
-  return stored.value_or(candidate);
+  return updated;
 } catch (const Error& error) {
   throw as_startup_error(error);
 }

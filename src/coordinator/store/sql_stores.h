@@ -21,8 +21,8 @@ namespace gradmill::coordinator::storage {
                                        const std::string& name,
                                        std::span<const BlobRef> chunks);
 
-/// Implements Store::authority().
-[[nodiscard]] std::string find_or_store_authority(const Backend& backend,
-                                                  const std::string& candidate);
+/// Implements Store::update_authority().
+[[nodiscard]] std::string update_authority(
+    const Backend& backend, const std::function<std::string(const std::string&)>& update);
 
 }  // namespace gradmill::coordinator::storage

@@ -23,8 +23,9 @@ class SqlStore final : public Store {
   [[nodiscard]] bool renew_lease() override { return backend_.lease->renew(); }
   void release_lease() override { backend_.lease->release(); }
 
-  [[nodiscard]] std::string authority(const std::string& candidate) override {
-    return storage::find_or_store_authority(backend_, candidate);
+  [[nodiscard]] std::string update_authority(
+      const std::function<std::string(const std::string&)>& update) override {
+    return storage::update_authority(backend_, update);
   }
 
   [[nodiscard]] std::unique_ptr<JobStore> jobs(std::uint32_t keep_jobs) override {

@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -49,9 +50,10 @@ class Store {
   /// Lets a standby take over without waiting for the lease to expire.
   virtual void release_lease() = 0;
 
-  /// Returns the cluster's CA, after storing `candidate` if there is none. All coordinators get the
-  /// same result, with or without the lease.
-  [[nodiscard]] virtual std::string authority(const std::string& candidate) = 0;
+  /// Atomically replaces the cluster's CA, which is empty at first, by the result of `update`, and
+  /// returns that result. Needs no lease.
+  [[nodiscard]] virtual std::string update_authority(
+      const std::function<std::string(const std::string&)>& update) = 0;
 
   // The stores below require the lease, and must not outlive this object.
 

@@ -1,8 +1,12 @@
 #include "net/pki/certificates.h"
 
+#include <algorithm>
+#include <array>
+#include <cctype>
 #include <ctime>
 #include <utility>
 
+#include <arpa/inet.h>
 #include <openssl/bn.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
@@ -25,6 +29,9 @@ constexpr std::chrono::seconds kClockSkew = std::chrono::hours(1);
 constexpr std::chrono::seconds kAuthorityLifetime = std::chrono::years(20);
 constexpr int kSerialBits = 127;
 constexpr int kSecurityBitsMin = 112;
+// A container may have a new name at each start, and a TLS handshake has limited space.
+constexpr std::size_t kEarlierHostsMax = 64;
+constexpr std::size_t kEarlierCertificatesMax = 16;
 
 void require_success(bool succeeded) {
   if (!succeeded) {
@@ -113,7 +120,81 @@ std::string sign(X509* certificate, const Extensions& extensions, X509* issuer, 
   return to_pem(PEM_write_bio_X509, certificate);
 }
 
+std::string address_text(int family, const void* bytes) {
+  std::array<char, INET6_ADDRSTRLEN> text{};
+  return ::inet_ntop(family, bytes, text.data(), text.size());
+}
+
+/// Returns the spelling of `host` that permitted_hosts() gives.
+std::string constraint_for(std::string host) {
+  const int family = host.contains(':') ? AF_INET6 : AF_INET;
+  if (in6_addr bytes{}; ::inet_pton(family, host.c_str(), &bytes) == 1) {
+    return address_text(family, &bytes);
+  }
+  std::ranges::transform(host, host.begin(), [](unsigned char c) { return std::tolower(c); });
+  return host.starts_with("*.") ? host.substr(2) : host;
+}
+
+/// Returns the hosts in the name constraints of a generated CA; none if it has no constraints.
+std::vector<std::string> permitted_hosts(const X509* root) {
+  const std::unique_ptr<NAME_CONSTRAINTS, openssl::Free<&NAME_CONSTRAINTS_free>> constraints(
+      static_cast<NAME_CONSTRAINTS*>(
+          X509_get_ext_d2i(root, NID_name_constraints, nullptr, nullptr)));
+  std::vector<std::string> hosts;
+  for (int n = 0; constraints && n < sk_GENERAL_SUBTREE_num(constraints->permittedSubtrees); ++n) {
+    int type = 0;
+    const auto* const value = static_cast<const ASN1_STRING*>(GENERAL_NAME_get0_value(
+        sk_GENERAL_SUBTREE_value(constraints->permittedSubtrees, n)->base, &type));
+    if (type == GEN_DNS) {
+      hosts.emplace_back(reinterpret_cast<const char*>(ASN1_STRING_get0_data(value)),
+                         static_cast<std::size_t>(ASN1_STRING_length(value)));
+    } else if (type == GEN_IPADD) {  // An address is followed by its mask.
+      const bool is_v6 = ASN1_STRING_length(value) == 2 * sizeof(in6_addr);
+      hosts.push_back(address_text(is_v6 ? AF_INET6 : AF_INET, ASN1_STRING_get0_data(value)));
+    }
+  }
+  return hosts;
+}
+
+/// Returns the loopback hosts, `hosts` and the first of `earlier`, without repetitions.
+std::vector<std::string> merged_hosts(const std::vector<std::string>& hosts,
+                                      std::vector<std::string> earlier) {
+  earlier.resize(std::min(earlier.size(), kEarlierHostsMax));
+  std::vector<std::string> all = loopback_hosts();
+  for (const std::vector<std::string>& some : {hosts, earlier}) {
+    for (const std::string& host : some) {
+      if (std::string name = constraint_for(host); !std::ranges::contains(all, name)) {
+        all.push_back(std::move(name));
+      }
+    }
+  }
+  return all;
+}
+
+/// `hosts` must have a name and an address, because a type without an entry is unconstrained.
+std::string sign_root(X509* root, EVP_PKEY* key, const std::vector<std::string>& hosts) {
+  std::string constraints = "critical";
+  for (const std::string& host : hosts) {
+    constraints += !is_ip_address(host) ? ",permitted;DNS:" + host
+                   : host.contains(':')
+                       ? ",permitted;IP:" + host + "/ffff:ffff:ffff:ffff:ffff:ffff:ffff:ffff"
+                       : ",permitted;IP:" + host + "/255.255.255.255";
+  }
+  const Extensions extensions = {{NID_basic_constraints, "critical,CA:TRUE,pathlen:0"},
+                                 {NID_key_usage, "critical,keyCertSign"},
+                                 {NID_ext_key_usage, "serverAuth,clientAuth"},
+                                 {NID_name_constraints, constraints},
+                                 {NID_subject_key_identifier, "hash"}};
+  return sign(root, extensions, root, key);
+}
+
+std::string public_key_fingerprint(const EVP_PKEY* key) {
+  return sha256(to_pem(PEM_write_bio_PUBKEY, key)).hex();
+}
+
 }  // namespace
+
+std::vector<std::string> loopback_hosts() { return {"localhost", "127.0.0.1", "::1"}; }
 
 std::string generate_key() {
   const openssl::Key key(EVP_PKEY_Q_keygen(nullptr, nullptr, "EC", "P-256"));
@@ -130,7 +211,7 @@ std::string signing_request(const std::string& key) {
 }
 
 std::string key_fingerprint(const std::string& request) {
-  return sha256(to_pem(PEM_write_bio_PUBKEY, verified_key(request).get())).hex();
+  return public_key_fingerprint(verified_key(request).get());
 }
 
 CertificateInfo inspect(const std::string& certificate) {
@@ -138,19 +219,19 @@ CertificateInfo inspect(const std::string& certificate) {
   const std::int64_t issued =
       unix_ms(X509_get0_notBefore(parsed.get())) + std::chrono::milliseconds(kClockSkew).count();
   const std::int64_t expires = unix_ms(X509_get0_notAfter(parsed.get()));
-  return {openssl::fingerprint_of(parsed.get()).hex(), issued + (expires - issued) / 3, expires};
+  return {openssl::fingerprint_of(parsed.get()).hex(),
+          issued + (expires - issued) / 3,
+          expires,
+          public_key_fingerprint(X509_get0_pubkey(parsed.get()))};
 }
 
-std::string Authority::generate() {
+std::string Authority::generate(const std::vector<std::string>& hosts) {
   const std::string pem = generate_key();
   const openssl::Key key = parse_key(pem);
   // Trust stores tell the CAs of different clusters apart by their names.
   const openssl::Certificate root =
       unsigned_certificate("gradmill CA " + random_id(8), key.get(), kAuthorityLifetime);
-  const Extensions extensions = {{NID_basic_constraints, "critical,CA:TRUE,pathlen:0"},
-                                 {NID_key_usage, "critical,keyCertSign"},
-                                 {NID_subject_key_identifier, "hash"}};
-  return sign(root.get(), extensions, root.get(), key.get()) + pem;
+  return sign_root(root.get(), key.get(), merged_hosts(hosts, {})) + pem;
 }
 
 Authority::Authority(std::string pem) : pem_(std::move(pem)) {
@@ -163,6 +244,46 @@ Authority::Authority(std::string pem) : pem_(std::move(pem)) {
   }
   certificate_ = to_pem(PEM_write_bio_X509, root.get());
   fingerprint_ = openssl::fingerprint_of(root.get()).hex();
+  const openssl::Bio reader = openssl::reader_of(pem_);
+  while (const openssl::Certificate other{
+      PEM_read_bio_X509(reader.get(), nullptr, nullptr, nullptr)}) {
+    if (X509_cmp(other.get(), root.get()) != 0 &&
+        EVP_PKEY_eq(X509_get0_pubkey(other.get()), X509_get0_pubkey(root.get())) == 1) {
+      earlier_.push_back(to_pem(PEM_write_bio_X509, other.get()));
+    }
+  }
+  ERR_clear_error();  // Reaching the end of the text counts as an error.
+}
+
+std::string Authority::earlier_certificates() const {
+  return std::ranges::fold_left(earlier_, std::string(), std::plus());
+}
+
+bool Authority::has_fingerprint(const std::string& fingerprint) const {
+  return fingerprint == fingerprint_ || std::ranges::any_of(earlier_, [&](const std::string& pem) {
+           return inspect(pem).fingerprint == fingerprint;
+         });
+}
+
+std::string Authority::constrained_to(const std::vector<std::string>& hosts) const {
+  const openssl::Certificate current = parse_certificate(certificate_);
+  const std::vector<std::string> permitted = permitted_hosts(current.get());
+  if (std::ranges::all_of(merged_hosts(hosts, {}), [&](const std::string& host) {
+        return std::ranges::contains(permitted, host);
+      })) {
+    return pem_;
+  }
+  const openssl::Key key = parse_key(pem_);
+  const openssl::Certificate root = unsigned_certificate("CA", key.get(), kAuthorityLifetime);
+  require_success(X509_set_subject_name(root.get(), X509_get_subject_name(current.get())) == 1);
+  std::string pem =
+      sign_root(root.get(), key.get(), merged_hosts(hosts, permitted)) +
+      to_pem(PEM_write_bio_PrivateKey, key.get(), nullptr, nullptr, 0, nullptr, nullptr);
+  for (std::size_t n = 0; n < earlier_.size(); ++n) {
+    // Fixed tokens most likely name the first certificate, so the second one is dropped.
+    pem += n == 1 && earlier_.size() >= kEarlierCertificatesMax ? "" : earlier_[n];
+  }
+  return pem + certificate_;
 }
 
 std::string Authority::issue(const std::string& request, const CertificateProfile& profile) const {
