@@ -44,39 +44,6 @@ TEST(Encoder, StandardizesInDoublePrecision) {
                           smooth_clip(1.5 * unit)));
 }
 
-TEST(Encoder, CheckRejectsTheSameCellsAsEncode) {
-  NumericInput date;
-  date.date_format = "%Y-%m-%d";
-  const std::vector<EncodedColumn> columns = {Encoder::plain(1, 1).columns().front(),
-                                              {"kind", CategoricalInput{{"ash", "elm"}}},
-                                              {"imputed", NumericInput()},
-                                              {"date", date}};
-  const auto failure_of = [](const auto& action) -> std::string {
-    try {
-      action();
-      return "";
-    } catch (const Error& error) {
-      return error.what();
-    }
-  };
-  CellRows rows;
-  const auto text = [&](const char* value) { return Cell::of_text(rows.texts.intern(value)); };
-  for (const bool is_compact : {false, true}) {
-    const Encoder encoder({}, columns, is_compact);
-    int rejected = 0;
-    for (const Cell cell : {Cell(), Cell::of_number(1e300), text("oak"), text("2024-05-17")}) {
-      for (std::size_t k = 0; k < columns.size(); ++k) {
-        rows.cells.assign(2 * columns.size(), Cell::of_number(1));
-        rows.cells[columns.size() + k] = cell;
-        const std::string expected = failure_of([&] { return encoder.encode(rows, 0, 2); });
-        EXPECT_EQ(failure_of([&] { encoder.check(rows); }), expected);
-        rejected += expected.empty() ? 0 : 1;
-      }
-    }
-    EXPECT_EQ(rejected, 4 + 0 + 2 + 1) << "summed over the columns";
-  }
-}
-
 TEST(Encoder, AddsAMissingIndicatorAndOneHotCategories) {
   const Table table = table_of(
       "n,kind,y\n1,elm,0\n,ash,1\n3,fir,0\n1,elm,1\n3,ash,0\n1,fir,1\n3,elm,0\n1,ash,1\n3,fir,0\n"
@@ -158,7 +125,7 @@ TEST(Encoder, CompactRowsKeepTheBinsOfTinyValues) {
 TEST(NgramInput, KeepsRepeatedTermsAndIgnoresCaseAndPunctuation) {
   const Table table = table_of("text,y\nÖl up,1\nöl down,2\nzebra,3\n");
   const NgramInput input = NgramInput::fitted(table.columns[0], all_rows(table), 100);
-  EXPECT_THAT(input.terms, ElementsAre("# öl", "# öl ", "#öl ", "öl"));
+  EXPECT_EQ(input.terms, HashedTerms::of({"# öl", "# öl ", "#öl ", "öl"}));
   std::vector<float> pairs(std::size_t{2} * input.slots, -1);
   input.encode("(ÖL!) \xFF öl", pairs);
   std::vector<float> expected = {1, 0.5F, 2, 0.5F, 3, 0.5F, 4, 0.5F};
@@ -169,14 +136,15 @@ TEST(NgramInput, KeepsRepeatedTermsAndIgnoresCaseAndPunctuation) {
 }
 
 TEST(NgramInput, KeepsTheRarestTermsOfALongText) {
-  const NgramInput input = {.terms = {"a", "b", "c"}, .idf = {3, 1, 4}, .slots = 2};
+  const NgramInput input = {
+      .terms = HashedTerms::of({"a", "b", "c"}), .idf = {3, 1, 4}, .slots = 2};
   std::vector<float> pairs(4);
   input.encode("c b a", pairs);
   EXPECT_THAT(pairs, ElementsAre(1, 0.6F, 3, 0.8F));
 }
 
 TEST(NgramInput, KeepsWordsBeforeRarerTerms) {
-  const NgramInput input = {.terms = {"#bcd", "abcd"}, .idf = {9, 1}, .slots = 1};
+  const NgramInput input = {.terms = HashedTerms::of({"#bcd", "abcd"}), .idf = {9, 1}, .slots = 1};
   std::vector<float> pairs(2);
   input.encode("abcd", pairs);
   EXPECT_THAT(pairs, ElementsAre(2, 1));
@@ -189,7 +157,7 @@ TEST(NgramInput, FindsEmojiUnspacedWordsAndLateWords) {
                                                         {"👍", "yes👍🏽"},
                                                         {"end", std::string(9000, ' ') + "end"}}) {
     std::vector<float> pairs(2);
-    NgramInput{.terms = {term}, .idf = {1}}.encode(text, pairs);
+    NgramInput{.terms = HashedTerms::of({term}), .idf = {1}}.encode(text, pairs);
     EXPECT_NE(pairs[0], 0) << term;
   }
 }

@@ -18,7 +18,7 @@ MAX_GRAPH_BYTES = 1 << 30
 FINE_TUNABLE = "resnet18", "resnet50", "mobilenetv2_100", "efficientnet_b0"
 """The timm architectures whose original weights an import keeps, and which workers may build."""
 
-_FORMAT = "gradmill 7"
+_FORMAT = "gradmill 8"
 _CHECKSUM_PREFIX = b'{"__metadata__":{"checksum":"'
 _CHECKSUM_DIGITS = 8
 _GRAPH, _TOKENIZER, _WEIGHTS = "backbone.graph", "backbone.tokenizer", "backbone.weights"

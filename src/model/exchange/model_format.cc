@@ -11,6 +11,7 @@
 #include "base/error.h"
 #include "base/mapped_file.h"
 #include "model/exchange/onnx_file.h"
+#include "table/encode/encoder.h"
 
 namespace gradmill::exchange {
 namespace {
@@ -32,6 +33,14 @@ formats::ModelFile decode_file(const std::string& path,
   require_input(model_format_of(path) != ModelFormat::kOnnx,
                 path + ": ONNX is export-only; use a .safetensors file");
   return formats::decode_model(read(path), path, options);
+}
+
+/// Rewrites an encoder of format 6 or 7 that lists the terms of texts.
+formats::ModelFile with_hashed_terms(formats::ModelFile model) {
+  if (const std::string text = model.metadata_value("encoder"); text.contains(R"("terms":[)")) {
+    model.metadata["encoder"] = table::Encoder::from_text(text).text();
+  }
+  return model;
 }
 
 }  // namespace
@@ -79,7 +88,7 @@ void write_model_file(const std::string& path, const formats::ModelFile& model) 
   const bool is_onnx = model_format_of(path) == ModelFormat::kOnnx;
   std::string start;  // The whole ONNX file, or the header that precedes the tensors.
   try {
-    start = is_onnx ? encode_onnx(model) : formats::encode_model_header(model);
+    start = is_onnx ? encode_onnx(model) : formats::encode_model_header(with_hashed_terms(model));
   } catch (const Error& error) {
     throw with_context(path + " cannot be written", error);
   }

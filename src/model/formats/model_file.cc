@@ -193,7 +193,7 @@ ModelFile parse_model(std::string_view bytes,
     }
   }
   if (const auto format = stored.metadata.find("format");
-      !is_verified && format != stored.metadata.end() && format->second == kModelFormat) {
+      !is_verified && format != stored.metadata.end() && has_checksum(format->second)) {
     throw damaged_model("its header does not start with its checksum");
   }
   stored.standardization = {take_numbers(stored, kMeanKey), take_numbers(stored, kDeviationKey)};

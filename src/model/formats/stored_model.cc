@@ -36,7 +36,7 @@ std::uint32_t bounded_integer(const json& object,
 /// Returns false for the file of another tool. Throws for a version that this release cannot read.
 bool is_native_format(const std::string& format) {
   const bool is_native = format.starts_with("gradmill ");
-  if (!is_native || format == kModelFormat || format == kFormatWithoutChecksum) {
+  if (!is_native || has_checksum(format) || format == kFormatWithoutChecksum) {
     return is_native;
   }
   if (format.size() == kModelFormat.size() && format < kFormatWithoutChecksum) {
@@ -230,7 +230,7 @@ ModelFile load_stored_model(StoredModel stored, const ImportOptions& options) tr
            entry.first.starts_with("settings.");
   });
   if (const std::string digest = model.metadata_value("parameters_sha256");
-      format != kModelFormat && !digest.empty() && digest != parameters_digest(model).hex()) {
+      !has_checksum(format) && !digest.empty() && digest != parameters_digest(model).hex()) {
     throw damaged_model("its weights do not match its parameters_sha256");
   }
   if (model.members.empty() && (!model.backbone || model.problem != ml::Problem())) {

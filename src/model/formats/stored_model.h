@@ -20,9 +20,16 @@
 namespace gradmill::formats {
 
 /// The metadata value `format` of the files that this release writes.
-inline constexpr std::string_view kModelFormat = "gradmill 7";
-/// That of release 0.3, which differs only in having no checksum.
+inline constexpr std::string_view kModelFormat = "gradmill 8";
+/// That of release 0.4, whose encoder lists the terms of texts instead of their hashes.
+inline constexpr std::string_view kFormatWithTerms = "gradmill 7";
+/// That of release 0.3, which also has no checksum.
 inline constexpr std::string_view kFormatWithoutChecksum = "gradmill 6";
+
+/// Returns whether a file of this format must start with a checksum.
+[[nodiscard]] inline bool has_checksum(std::string_view format) {
+  return format == kModelFormat || format == kFormatWithTerms;
+}
 
 /// The limit on the members in a file. An ensemble has one per fold and candidate.
 inline constexpr std::uint32_t kFileMembersMax = 512;
@@ -61,7 +68,7 @@ struct Manifest {
 [[nodiscard]] std::map<std::string, std::string> stored_metadata(const ModelFile& model);
 
 /// Validates `stored`, which may have any supported format version, and creates its members.
-/// Verifies the `parameters_sha256` of release 0.3. For kModelFormat, the caller must have
+/// Verifies the `parameters_sha256` of release 0.3. If has_checksum(), the caller must have
 /// verified the file's own checksums.
 [[nodiscard]] ModelFile load_stored_model(StoredModel stored, const ImportOptions& options);
 

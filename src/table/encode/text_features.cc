@@ -1,12 +1,18 @@
 #include "table/encode/text_features.h"
 
 #include <algorithm>
+#include <charconv>
 #include <cmath>
 #include <cstddef>
 #include <functional>
 #include <unordered_map>
 #include <utility>
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "base/checksum.h"
+#include "base/error.h"
 #include "base/secret_hash.h"
 #include "ml/numerics/exact_math.h"
 #include "table/words.h"
@@ -22,6 +28,10 @@ constexpr std::uint32_t kShortTextTermsMax = 512;
 
 bool is_word_term(std::string_view term) {
   return term.find_first_of("# ") == std::string_view::npos;
+}
+
+std::uint64_t term_hash(std::string_view term) {
+  return (checksum(term) & ~std::uint64_t{1}) | (is_word_term(term) ? 1U : 0U);
 }
 
 /// Calls `use` for each occurrence of a term. The prefix '#' marks character n-grams.
@@ -96,6 +106,42 @@ std::size_t text_sample_stride(const TextPool& texts) {
 
 }  // namespace
 
+HashedTerms::HashedTerms(std::vector<std::uint64_t> hashes) : hashes_(std::move(hashes)) {
+  sorted_.reserve(hashes_.size());
+  for (const std::uint64_t hash : hashes_) {
+    sorted_.emplace_back(hash, sorted_.size());
+  }
+  std::ranges::sort(sorted_);
+}
+
+HashedTerms HashedTerms::of(const std::vector<std::string>& terms) {
+  std::vector<std::uint64_t> hashes(terms.size());
+  std::ranges::transform(terms, hashes.begin(), term_hash);
+  return HashedTerms(std::move(hashes));
+}
+
+HashedTerms HashedTerms::from_text(std::string_view text) {
+  constexpr std::size_t kDigits = 16;
+  bool is_valid = text.size() % kDigits == 0;
+  std::vector<std::uint64_t> hashes(text.size() / kDigits);
+  for (std::size_t n = 0; n < hashes.size(); ++n) {
+    const char* const first = text.data() + n * kDigits;
+    is_valid &= std::from_chars(first, first + kDigits, hashes[n], 16).ptr == first + kDigits;
+  }
+  require_input(is_valid, "the model's encoder is corrupt");
+  return HashedTerms(std::move(hashes));
+}
+
+std::string HashedTerms::text() const { return fmt::format("{:016x}", fmt::join(hashes_, "")); }
+
+std::optional<std::size_t> HashedTerms::find(std::string_view term) const {
+  const std::uint64_t hash = term_hash(term);
+  const auto found =
+      std::ranges::lower_bound(sorted_, hash, {}, &std::pair<std::uint64_t, std::size_t>::first);
+  return found != sorted_.end() && found->first == hash ? std::optional(found->second)
+                                                        : std::nullopt;
+}
+
 NgramInput NgramInput::fitted(const Column& column,
                               std::span<const std::uint32_t> rows,
                               std::uint32_t terms_max) {
@@ -123,12 +169,14 @@ NgramInput NgramInput::fitted(const Column& column,
   std::sort(kept.begin(), kept.end());
 
   NgramInput input;
+  std::vector<std::string> terms;
   const std::vector<std::uint32_t>& lengths = frequencies.lengths;
   for (const auto& [term, texts] : kept) {
-    input.terms.emplace_back(term);
+    terms.emplace_back(term);
     const double weight = 1 + ml::exact_log(static_cast<double>(1 + lengths.size()) / (1 + texts));
     input.idf.push_back(static_cast<float>(std::round(weight * 32) / 32));  // Short in JSON.
   }
+  input.terms = HashedTerms::of(terms);
   if (!kept.empty()) {
     // Every row is padded to this length, so a few long texts must not determine it.
     const auto vocabulary =
@@ -143,16 +191,15 @@ NgramInput NgramInput::fitted(const Column& column,
 void NgramInput::encode(std::string_view text, std::span<float> pairs) const {
   std::vector<std::size_t> found;
   for_each_ngram(text, [&](const std::string& term) {
-    const auto at = std::lower_bound(terms.begin(), terms.end(), term);
-    if (at != terms.end() && *at == term) {
-      found.push_back(static_cast<std::size_t>(at - terms.begin()));
+    if (const std::optional<std::size_t> index = terms.find(term)) {
+      found.push_back(*index);
     }
   });
   std::sort(found.begin(), found.end());
   found.erase(std::unique(found.begin(), found.end()), found.end());
   if (found.size() > slots) {
     std::ranges::stable_sort(found, std::greater(), [&](std::size_t index) {
-      return std::pair(is_word_term(terms[index]), idf[index]);
+      return std::pair(terms.is_word(index), idf[index]);
     });
     found.resize(slots);
     std::sort(found.begin(), found.end());

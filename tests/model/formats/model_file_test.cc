@@ -59,7 +59,7 @@ TEST(ModelFile, EncodesTheExpectedBytes) {
   model.problem.target_min = 0;
   model.metadata = {{"round", "3"}};
   const std::string json =
-      R"({"__metadata__":{"checksum":"0b54c023","format":"gradmill 7",)"
+      R"({"__metadata__":{"checksum":"174e07c4","format":"gradmill 8",)"
       R"("members":"[{\"learner\":\"mlp\",\"settings\":0,\"weight\":1.0}]",)"
       R"("problem":"{\"multi_label\":false,\"objective\":\"cross-entropy\",\"outputs\":1,)"
       R"(\"row_width\":2,\"target_min\":0.0}","round":"3","settings.0.activation":"relu"},)"
