@@ -7,6 +7,12 @@
 
 namespace gradmill {
 
+void create_cache_directory(const std::filesystem::path& directory) {
+  std::error_code failure;
+  std::filesystem::create_directories(directory, failure);
+  std::filesystem::permissions(directory, std::filesystem::perms::owner_all, failure);
+}
+
 std::vector<std::filesystem::path> cache_entries(const std::filesystem::path& directory) {
   std::vector<std::filesystem::path> paths;
   std::error_code failure;

@@ -7,6 +7,10 @@
 
 namespace gradmill {
 
+/// Creates a cache directory and its parents. Only the owner can enter `directory`, also if it
+/// existed, because its entries derive from private data. Writing an entry reports any failure.
+void create_cache_directory(const std::filesystem::path& directory);
+
 /// Lists the entries that are named like a digest. A cache has not created any others.
 [[nodiscard]] std::vector<std::filesystem::path> cache_entries(
     const std::filesystem::path& directory);

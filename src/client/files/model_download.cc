@@ -27,8 +27,8 @@ SharedBytes fetch_backbone(CoordinatorClient& link, const BlobRef& ref) {
   }
   SharedBytes file = link.get_blob(ref).bytes;
   try {
-    if (std::error_code failure; !embeddings.empty()) {
-      std::filesystem::create_directories(path.parent_path(), failure);
+    if (!embeddings.empty()) {
+      create_cache_directory(path.parent_path());
       if (has_space_for(path.parent_path().native(), ref.bytes)) {
         write_file_durably(path, {file.get(), 1});
       }

@@ -103,8 +103,8 @@ void EmbeddingCache::add(Embeddings embeddings) const {
     embeddings.erase(key);
   }
   for (const Blob& segment : encode_segments(embeddings)) {
-    std::error_code failure;  // The write reports a missing directory.
-    std::filesystem::create_directories(directory_, failure);
+    create_cache_directory(options_.directory);
+    create_cache_directory(directory_);
     if (!has_space_for(directory_.native(), segment.ref.bytes)) {
       throw Error(ErrorCode::kFailed, "its disk is nearly full; free some space");
     }
