@@ -156,16 +156,15 @@ def test_large_data_gets_smaller_resamples(regressors):
     assert [value - lower, upper - value] == approx([1.96 * error] * 2, 0.3)
 
 
-def test_sampled_residuals_include_the_extremes(tmp_path):
+def test_sampled_residuals_include_the_extremes_in_means_of_three(tmp_path):
     data = table(3000, 4)[["a", "price"]]
     data.loc[[1001, 2002], "price"] += [900, -700]  # An evenly spaced sample has neither row.
     model = AutoRegressor(**SMALL).fit(data[["a"]], data.price)
     errors = np.sort(data.price - model.predict(data))
     sample = evaluate(model, data, n_resamples=0)["models"][0]["residual_sample"]
     shown = np.sort(np.subtract(sample["actual"], sample["predicted"]))
-    ends = [*range(10), *range(-10, 0)]
-    assert shown[ends] == approx(errors[ends], abs=np.ptp(errors) / 100)
-    assert (len(shown), sample["rows"], sample["has_extremes"]) == (770, 3000, True)
+    assert shown[[0, -1]] == approx(errors[[0, -1]] / 3, rel=0.2)
+    assert (len(shown), sample["rows"], sample["has_extremes"]) == (770 // 3, 3000, True)
 
 
 def test_stored_residuals_are_too_coarse_to_identify_rows(regressors, tmp_path):

@@ -1,5 +1,5 @@
 # The HTTP API of real processes, by clients that others wrote. Each class of a file is a ctest.
-set(files api clients enrollment evaluation files hostile monitoring pretrained users)
+set(files api clients enrollment evaluation files hostile monitoring pretrained privacy users)
 if(only_threads)
   set(files crowd)
 elseif(NOT GRADMILL_SANITIZE)

@@ -212,8 +212,8 @@ describe("the web UI", () => {
     await see("Target values range from");
     await tabTo(page.getByRole("button", { name: "Train" }));
     await page.keyboard.press("Enter");
-    await find("[aria-label='actual minus predicted by predicted: 600 points of residuals']");
-    await see("One point per row");
+    await find("[aria-label='actual minus predicted by predicted: 200 points of residuals']");
+    await see("Each point is the mean of 3 similar rows");
     await press("Predict");
     await see(/price: \d+/);
     await inspect("regression");

@@ -215,12 +215,12 @@ describe("the work around a model", () => {
     await expand("More options");
     await page.getByLabel("Preset").selectOption("fast");
     await press("Train");
-    await see("A sample of 770 of 1,500 rows, which includes the largest errors");
+    await see("A sample of 1,500 rows, which includes the largest errors");
     await inspect("residuals");
-    assert.ok(Math.max(...(await cluster.call("models/outlier/residuals")).actual) > 880);
+    assert.ok(Math.max(...(await cluster.call("models/outlier/residuals")).actual) > 290);
     cluster.client("model", "import", `${ROOT}/tests/data/version-0.3/outlier.safetensors`, "--model", "older");
     await page.goto(`${cluster.url}/#/models/older`);
-    await see("A sample of 750 of 1,500 rows, which may omit the largest errors");
+    await see("A sample of 1,500 rows, which may omit the largest errors");
   });
 
   it("does not invent the options of a model of version 0.3", async () => {

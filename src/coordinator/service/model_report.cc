@@ -6,6 +6,7 @@
 
 #include "ml/config_names.h"
 #include "ml/hyperparameters.h"
+#include "model/evaluation/shareable_warning.h"
 #include "protocol/model_name.h"
 #include "wire/diagnostic_convert.h"
 #include "wire/file_convert.h"
@@ -88,7 +89,8 @@ void fill(wire::ModelDetails& report, const ModelLineage& lineage) {
   wire::set_leaderboard(report, decode_leaderboard(lineage.leaderboard));
   report.inputs = wire::to_wire(lineage.inputs);
   wire::set_quality_warning(report, lineage.warning);
-  report.warnings = wire::decode_to_wire(lineage.warnings);
+  // The warnings of a version that an earlier release has registered quote cells.
+  report.warnings = wire::decode_to_wire(evaluation::shareable_warnings(lineage.warnings));
   report.suspects_leak = lineage.suspects_leak;
   report.split = lineage.split;
   report.crosses = lineage.crosses;
@@ -126,11 +128,8 @@ std::vector<wire::ModelSummary> report_models(const ModelRegistry& registry,
       models.begin(), models.end(), [&](const auto& model) { return model->name <= after; });
   for (; next != models.end() && all.size() < limit; ++next) {
     const Model& model = **next;
-    const auto champion = model.aliases.find(std::string(kChampion));
-    if (champion != model.aliases.end()) {
-      all.push_back(summary_of(model, *model.versions.at(champion->second.back())));
-    } else if (!model.versions.empty()) {
-      all.push_back(summary_of(model, *model.versions.rbegin()->second));
+    if (const ModelVersion* const version = registry.representative(model.name)) {
+      all.push_back(summary_of(model, *version));
     }
   }
   return all;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <span>
 
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
@@ -16,6 +17,7 @@ namespace {
 
 using PlotPoints = std::vector<ml::CurvePoint>;
 
+constexpr std::size_t kRowsPerPoint = 3;
 constexpr std::size_t kNameBytesMax = 200;  // The model's header has limited space.
 
 double to_significant_digits(double value, int digits) {
@@ -47,8 +49,38 @@ void snap_to_grid(PlotPoints& points, double ml::CurvePoint::* axis, int digits)
   }
 }
 
-/// The points are coarse and sorted, because an exact prediction or a position would link a target
-/// to its row.
+/// Replaces the points of single rows by coarse means of nearby points (microaggregation), because
+/// a point would reveal the target of its row, and its position in the list would identify the row.
+PlotPoints aggregated(PlotPoints points) {
+  const auto by_x = [](ml::CurvePoint point) { return std::pair(point.x, point.y); };
+  const auto by_y = [](ml::CurvePoint point) { return std::pair(point.y, point.x); };
+  const std::size_t groups = points.size() / kRowsPerPoint;
+  const auto start = [&](std::size_t group) {  // The last group takes the remainder.
+    return group < groups ? points.begin() + static_cast<std::ptrdiff_t>(group * kRowsPerPoint)
+                          : points.end();
+  };
+  // Tall strips keep the spread of the residuals, which is what the plot is for.
+  const auto strip = static_cast<std::size_t>(2 * std::sqrt(static_cast<double>(groups)));
+  std::ranges::sort(points, {}, by_x);
+  PlotPoints means(groups);
+  for (std::size_t group = 0; group < groups; ++group) {
+    if (group % strip == 0) {
+      std::ranges::sort(start(group), start(group + strip), {}, by_y);
+    }
+    const std::span<const ml::CurvePoint> members(start(group), start(group + 1));
+    for (const auto [x, y] : members) {
+      means[group].x += x / static_cast<double>(members.size());
+      means[group].y += y / static_cast<double>(members.size());
+    }
+  }
+  if (!means.empty()) {
+    snap_to_grid(means, &ml::CurvePoint::x, 14);
+    snap_to_grid(means, &ml::CurvePoint::y, 2);
+  }
+  std::ranges::sort(means, {}, by_x);
+  return means;
+}
+
 PlotPoints residual_points(const ml::Scores& scores) {
   PlotPoints points;
   for (const auto* const rows : {&scores.examples(), &scores.extremes()}) {
@@ -58,12 +90,7 @@ PlotPoints residual_points(const ml::Scores& scores) {
       }
     }
   }
-  if (!points.empty()) {
-    snap_to_grid(points, &ml::CurvePoint::x, 14);
-    snap_to_grid(points, &ml::CurvePoint::y, 2);
-  }
-  std::ranges::sort(points, {}, [](ml::CurvePoint point) { return std::pair(point.x, point.y); });
-  return points;
+  return aggregated(std::move(points));
 }
 
 void add_prediction_histogram(const ml::Scores& scores, Plots& plots) {
@@ -127,6 +154,9 @@ Plots plots_of(const ml::Scores& scores, std::size_t classes) {
 
 std::string plots_text(const Plots& plots) {
   nlohmann::json stored = {{"rows", plots.rows}, {"residuals", flat_points(plots.residuals)}};
+  if (!plots.residuals.empty()) {
+    stored["rows_per_point"] = kRowsPerPoint;
+  }
   if (plots.has_extremes) {
     stored["has_extremes"] = true;
   }
@@ -154,6 +184,9 @@ Plots stored_plots(const formats::ModelFile& model) try {
   Plots plots = {.rows = stored_count(stored["rows"]),
                  .residuals = paired_points(stored["residuals"]),
                  .has_extremes = stored["has_extremes"] == true};
+  if (!stored.contains("rows_per_point")) {  // Formats 6 and 7 have a point per row.
+    plots.residuals = aggregated(std::move(plots.residuals));
+  }
   for (std::size_t n = 0; n < stored["classes"].size(); ++n) {
     const nlohmann::json& summary = stored["classes"].at(n);
     plots.curves[class_index(summary.at(0))] = {stored_count(summary.at(1)),

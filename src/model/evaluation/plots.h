@@ -29,7 +29,7 @@ struct Plots {
   std::map<std::size_t, ml::ClassCurves> curves{};
   ml::Scores::Confusions confusions{};  ///< Empty if the matrix is very large.
   /// Actual minus predicted values of the first regression target, sorted by the predicted value.
-  /// Beyond about 1000 rows, they are a sample.
+  /// Each point is the mean of at least three rows. Beyond about 1000 rows, these are a sample.
   std::vector<ml::CurvePoint> residuals{};
   /// Whether `residuals` are known to include the lowest and the highest. False in files of 0.3.
   bool has_extremes = false;

@@ -15,6 +15,7 @@
 #include "ml/config_names.h"
 #include "model/evaluation/difficulty.h"
 #include "model/evaluation/prediction_intervals.h"
+#include "model/evaluation/shareable_warning.h"
 #include "model/evaluation/totals.h"
 #include "protocol/model_metadata.h"
 #include "protocol/promotion.h"
@@ -236,7 +237,7 @@ std::map<std::string, std::string> job_metadata(const JobSpecification& specific
     metadata["labels"] = nlohmann::json(labels_of(specification)).dump();
   }
   if (!plan.table.warnings.empty()) {
-    metadata["warnings"] = nlohmann::json(plan.table.warnings)
+    metadata["warnings"] = nlohmann::json(shareable_warnings(plan.table.warnings))
                                .dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
   }
   if (plan.table.suspects_leak) {
@@ -350,11 +351,8 @@ Metrics stored_metrics(const formats::ModelFile& model) try {
 }
 
 std::vector<std::string> stored_warnings(const formats::ModelFile& model) {
-  std::vector<std::string> lines = stored_lines(model, "warnings");
-  for (std::string& line : lines) {
-    line = encode_diagnostic(decode_diagnostic(line));  // Escapes and truncates it.
-  }
-  return lines;
+  // This also escapes and truncates them. Formats 6 and 7 quote cells.
+  return shareable_warnings(stored_lines(model, "warnings"));
 }
 
 std::vector<std::string> stored_crosses(const formats::ModelFile& model) {

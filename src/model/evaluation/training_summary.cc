@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/json_text.h"
+#include "base/number.h"
 #include "base/number_text.h"
 #include "model/evaluation/trained_model.h"
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <iterator>
 #include <map>
 #include <optional>
 #include <string_view>
@@ -98,13 +99,38 @@ void add_label(OnnxGraph& graph, const formats::ModelFile& model) {
   graph.output(kLabel, onnx::TensorProto::STRING, std::nullopt);
 }
 
-void add_metadata(onnx::ModelProto& file, const std::map<std::string, std::string>& metadata) {
-  try {
-    static_cast<void>(nlohmann::json(metadata).dump());
-  } catch (const nlohmann::json::exception&) {
-    throw invalid_input("the metadata of the model is not UTF-8");
+/// Returns what a caller of the graph needs to arrange its inputs and to name its outputs. An
+/// export is handed on, so it gets none of the model's own metadata, which describes the training
+/// rows.
+std::map<std::string, std::string> interface_metadata(const formats::ModelFile& model) {
+  std::map<std::string, std::string> metadata;
+  const auto put = [&](const char* key, const nlohmann::json& value) {
+    metadata[key] = value.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+  };
+  if (const std::vector<std::string> labels = formats::labels_of(model); !labels.empty()) {
+    put("labels", labels);
+    if (labels.size() == 2) {
+      put("positive_class", formats::decision_of(model).positive_class);
+    }
   }
-  for (const auto& [key, value] : metadata) {
+  if (model.backbone) {
+    metadata["preprocessing"] = image_preprocessing(model);
+  } else if (const std::string text = model.metadata_value("encoder"); !text.empty()) {
+    const table::Encoder encoder = table::Encoder::from_text(text);
+    std::vector<std::string> columns;
+    std::ranges::transform(
+        encoder.columns(), std::back_inserter(columns), &table::EncodedColumn::name);
+    put("columns", columns);
+    put("targets", encoder.header().targets);
+    if (!encoder.header().target_classes.empty()) {
+      put("target_classes", encoder.header().target_classes);
+    }
+  }
+  return metadata;
+}
+
+void add_metadata(onnx::ModelProto& file, const formats::ModelFile& model) {
+  for (const auto& [key, value] : interface_metadata(model)) {
     onnx::StringStringEntryProto& entry = *file.add_metadata_props();
     entry.set_key(key);
     entry.set_value(value);
@@ -121,7 +147,7 @@ void import_ml_domain_if_used(onnx::ModelProto& file, const OnnxGraph& graph) {
 
 void build_table_model(onnx::ModelProto& file, const formats::ModelFile& model) {
   file.add_opset_import()->set_version(kOpset);
-  add_metadata(file, model.metadata);
+  add_metadata(file, model);
   OnnxGraph graph(*file.mutable_graph());
   const std::string features = add_inputs(graph, model);
   const bool has_classes = ml::has_classes(model.problem.objective);
@@ -139,10 +165,7 @@ void build_table_model(onnx::ModelProto& file, const formats::ModelFile& model) 
 void build_image_classifier(onnx::ModelProto& file, const formats::ModelFile& model) try {
   load_image_network(file, model);
   const std::vector<std::string> labels = formats::labels_of(model);
-  std::map<std::string, std::string> metadata = model.metadata;
-  metadata["labels"] = nlohmann::json(labels).dump();
-  metadata["preprocessing"] = image_preprocessing(model);
-  add_metadata(file, metadata);
+  add_metadata(file, model);
 
   OnnxGraph graph(*file.mutable_graph());
   const std::string values = add_image_network_output(graph, file, model);

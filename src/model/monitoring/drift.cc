@@ -116,8 +116,9 @@ std::string describe_bin(const ColumnProfile& usual, std::size_t kind) {
   }
   const std::size_t bin = kind - InputCounts::kFirstBin;
   if (!usual.category_names.empty()) {
-    return bin < usual.category_names.size() ? formats::in_quotes(usual.category_names[bin])
-                                             : "among a few infrequent categories";
+    return bin < usual.category_names.size() && !usual.category_names[bin].empty()
+               ? formats::in_quotes(usual.category_names[bin])
+               : "among a few infrequent categories";
   }
   const std::vector<float>& edges = usual.edges;
   return edges.empty() ? "usual"

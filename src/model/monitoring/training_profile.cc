@@ -1,6 +1,7 @@
 #include "model/monitoring/training_profile.h"
 
 #include <algorithm>
+#include <tuple>
 
 #include "base/json_codec.h"
 #include "ml/numerics/bin_thresholds.h"
@@ -15,6 +16,7 @@ struct StoredProfile {
   struct Column {
     ColumnProfile usual;
     std::vector<std::uint64_t> counts{};  ///< By InputCounts::Kind.
+    bool lists_frequent = true;           ///< False in formats 6 and 7.
 
     [[nodiscard]] InputCounts::Column histogram() const {
       InputCounts::Column all{};
@@ -37,7 +39,8 @@ nlohmann::json write_json(const StoredProfile::Column& column) {
           usual.unseen,
           usual.edges,
           usual.categories,
-          column.counts};
+          column.counts,
+          usual.frequent};
 }
 
 void read_json(const nlohmann::json& source, StoredProfile::Column& column) {
@@ -48,6 +51,10 @@ void read_json(const nlohmann::json& source, StoredProfile::Column& column) {
   source.at(3).get_to(usual.edges);
   JsonMapping::read(source.at(4), usual.categories);
   JsonMapping::read(source.at(5), column.counts);
+  column.lists_frequent = source.size() > 6;
+  if (column.lists_frequent) {
+    JsonMapping::read(source.at(6), usual.frequent);
+  }
   JsonMapping::require_valid(
       std::max(usual.edges.size(), usual.categories.size()) <= ColumnProfile::kLastBin, "profile");
 }
@@ -95,6 +102,33 @@ std::vector<std::uint32_t> most_frequent_indices(std::span<const std::uint64_t> 
   return indices;
 }
 
+/// Returns ColumnProfile::frequent, given the `rows` of each category among `total` rows.
+std::vector<std::uint32_t> frequent_categories(std::span<const std::uint64_t> rows,
+                                               std::uint64_t total) {
+  constexpr double kRowsMin = 5;
+  constexpr std::size_t kListedMax = 100;
+  const double least = std::max(kRowsMin, std::sqrt(static_cast<double>(total)));
+  Rows indices = rows_from(0, rows.size());
+  std::erase_if(indices,
+                [&](std::uint32_t index) { return static_cast<double>(rows[index]) < least; });
+  std::ranges::stable_sort(
+      indices, std::greater(), [&](std::uint32_t index) { return rows[index]; });
+  indices.resize(std::min(indices.size(), kListedMax));
+  std::ranges::sort(indices);
+  return indices;
+}
+
+/// Derives ColumnProfile::frequent from the categories that have bins of their own.
+void find_frequent_bins(StoredProfile::Column& column, std::size_t values, std::uint64_t total) {
+  std::vector<std::uint64_t> rows(values);
+  for (const std::uint32_t index : column.usual.categories) {
+    if (index < values) {
+      rows[index] = column.histogram()[column.usual.kind_of_category(index)];
+    }
+  }
+  column.usual.frequent = frequent_categories(rows, total);
+}
+
 void profile_categories(const table::Column& column,
                         const table::CategoricalInput& input,
                         ColumnProfile& usual,
@@ -106,6 +140,7 @@ void profile_categories(const table::Column& column,
     (index ? known[*index] : counts[InputCounts::kUnknown]) += rows;
   }
   usual.categories = most_frequent_indices(known);
+  usual.frequent = frequent_categories(known, column.cells.size());
   for (std::size_t index = 0; index < known.size(); ++index) {
     counts[usual.kind_of_category(index)] += known[index];
   }
@@ -115,7 +150,7 @@ void profile_categories(const table::Column& column,
 }
 
 /// Sets the names by which warnings refer to a column and its categories. Returns false if the
-/// profile does not fit these `values`.
+/// profile does not fit these `values`. Without a `name`, the values are classes.
 bool name_profile(const std::string& name,
                   std::span<const std::string> values,
                   ColumnProfile& usual) {
@@ -124,9 +159,11 @@ bool name_profile(const std::string& name,
     if (index >= values.size()) {
       return false;
     }
-    usual.category_names.push_back(values[index]);
+    const bool is_named = name.empty() || std::ranges::contains(usual.frequent, index);
+    usual.category_names.push_back(is_named ? values[index] : "");
   }
-  return true;
+  return std::ranges::all_of(usual.frequent,
+                             [&](std::uint32_t index) { return index < values.size(); });
 }
 
 std::span<const std::string> categories_of(const table::EncodedColumn& known) {
@@ -177,6 +214,21 @@ StoredProfile::Column upgraded_column(std::vector<double> fields, std::uint64_t 
 }
 
 }  // namespace
+
+std::pair<double, double> coarse_range(double minimum, double maximum) {
+  const double exponent = std::floor(std::log10(maximum - minimum)) - 1;
+  if (!(std::abs(exponent) < 300)) {  // The range is a single value, unknown or infinite.
+    return {minimum, maximum};
+  }
+  // Dividing by a power of ten gives the shortest decimals, and multiplying by 0.1 does not.
+  const double power = std::pow(10.0, std::abs(exponent));
+  const auto in_steps = [&](double value) { return exponent < 0 ? value * power : value / power; };
+  const auto value_of = [&](double steps) { return exponent < 0 ? steps / power : steps * power; };
+  const double low = std::round(in_steps(minimum));
+  const double high = std::round(in_steps(maximum));
+  return {value_of(value_of(low) > minimum ? low - 1 : low) + 0.0,
+          value_of(value_of(high) < maximum ? high + 1 : high) + 0.0};
+}
 
 TrainingProfile TrainingProfile::fitted(const Signature& signature,
                                         const table::Table& table,
@@ -229,6 +281,9 @@ TrainingProfile TrainingProfile::from_text(std::string_view text, const Signatur
   }
   TrainingProfile profile = {{}, {stored.rows}, std::move(stored.classes)};
   for (std::size_t k = 0; k < width; ++k) {
+    if (!stored.histograms[k].lists_frequent) {
+      find_frequent_bins(stored.histograms[k], categories_of(known[k]).size(), stored.rows);
+    }
     profile.counts.columns.push_back(stored.histograms[k].histogram());
     if (!name_profile(known[k].name,
                       categories_of(known[k]),
@@ -241,6 +296,9 @@ TrainingProfile TrainingProfile::from_text(std::string_view text, const Signatur
 
 TrainingProfile TrainingProfile::of(const formats::ModelFile& model, const Signature& signature) {
   TrainingProfile profile = from_text(model.metadata_value("training_profile"), signature);
+  for (ColumnProfile& usual : profile.columns) {
+    std::tie(usual.minimum, usual.maximum) = coarse_range(usual.minimum, usual.maximum);
+  }
   auto predicted = parse_stored<StoredProfile::Column>(model.metadata_value(kPredictionProfileKey));
   if (name_profile("", signature.labels, predicted.usual)) {
     profile.predictions = predicted.histogram();

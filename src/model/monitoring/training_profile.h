@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cmath>
 #include <span>
+#include <utility>
 
 #include "model/formats/model_file.h"
 #include "protocol/input_statistics.h"
@@ -24,7 +25,12 @@ struct ColumnProfile {
   /// Up to kLastBin frequent categories, as indices into the encoder's. The others are spread
   /// over the remaining bins, so that a column that is stuck at one of them is noticed too.
   std::vector<std::uint32_t> categories{};
-  std::vector<std::string> category_names{};  ///< Of these categories.
+  /// Their names, which are empty unless a category is also in `frequent`. Classes all have names.
+  std::vector<std::string> category_names{};
+  /// The categories that a server may disclose, as ascending indices into the encoder's: up to 100
+  /// with at least 5 rows, and at least the square root of the number of rows. A rarer value, such
+  /// as an email address, may identify someone.
+  std::vector<std::uint32_t> frequent{};
   /// The share of new rows that will have an unseen category, by the Good-Turing estimate.
   double unseen = 0;
 
@@ -56,6 +62,10 @@ struct ColumnProfile {
   }
 };
 
+/// Widens a range to multiples of a power of ten that is at most a tenth of its width. The exact
+/// bounds are the cells of single rows, which a server must not disclose.
+[[nodiscard]] std::pair<double, double> coarse_range(double minimum, double maximum);
+
 /// Describes the training rows, without their sample weights.
 struct TrainingProfile {
   std::vector<ColumnProfile> columns{};  ///< Of the monitored columns.
@@ -77,7 +87,7 @@ struct TrainingProfile {
   [[nodiscard]] std::string text() const;
   /// Parses text(). If `text` is empty or does not fit the model, the result has no rows.
   [[nodiscard]] static TrainingProfile from_text(std::string_view text, const Signature& signature);
-  /// Reads the whole profile from a model's metadata.
+  /// Reads the whole profile from a model's metadata. Its ranges are those of coarse_range().
   [[nodiscard]] static TrainingProfile of(const formats::ModelFile& model,
                                           const Signature& signature);
 };

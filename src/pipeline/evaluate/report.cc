@@ -11,6 +11,7 @@
 #include "base/stop.h"
 #include "ml/threads/parallel.h"
 #include "model/evaluation/plots.h"
+#include "model/evaluation/shareable_warning.h"
 #include "pipeline/evaluate/bootstrap.h"
 
 namespace gradmill::pipeline {
@@ -328,7 +329,7 @@ ReportJson evaluation_report(const Comparison& comparison,
     report["warnings"].push_back({{"code", warning.code},
                                   {"option", warning.option},
                                   {"column", warning.column},
-                                  {"message", warning.message},
+                                  {"message", evaluation::shareable_warning(warning).message},
                                   {"remedy", nullptr}});
   }
   return report;

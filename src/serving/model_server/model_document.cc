@@ -29,8 +29,9 @@ std::vector<Json> example_cells(const rest::TableModel& model,
   for (const wire::ModelColumn& column : about.columns) {
     if (column.type == "number" || (column.type == "date" && for_tensors)) {
       const auto& input = std::get<table::NumericInput>(encoded[cells.size()].input);
-      const double value =
-          (column.type == "date" ? input.median : parse_real<double>(column.typical)).value_or(0);
+      const double value = column.type == "date"
+                               ? std::floor(input.median.value_or(0) / 86'400) * 86'400
+                               : parse_real<double>(column.typical).value_or(0);
       const bool is_whole = std::abs(value) < 1e15 && value == std::round(value);
       cells.push_back(is_whole ? Json(std::llround(value)) : Json(value));
     } else {
@@ -57,14 +58,13 @@ Json example_tensors(const rest::TableModel& model, const std::vector<Json>& cel
 }
 
 Json column_schema(const wire::ModelColumn& column) {
-  constexpr std::size_t kListedCategoriesMax = 100;
   Json schema = {{"type", Json::array({column.type == "number" ? "number" : "string", "null"})}};
   if (!column.range.empty()) {
     schema["description"] = fmt::format(
         "From {:.6g} to {:.6g} in training.", column.range.front(), column.range.back());
   } else if (column.type == "category") {  // Not an enum, because other values are accepted.
-    schema["description"] = fmt::format("A category; the model knows {}.", column.values.size());
-    if (column.values.size() <= kListedCategoriesMax) {
+    schema["description"] = "A category. Only the frequent ones are listed.";
+    if (!column.values.empty()) {
       schema["examples"] = column.values;
     }
   } else if (column.type == "date") {

@@ -106,13 +106,16 @@ TEST(OnnxFile, PreservesWeightsExactly) {
   EXPECT_EQ(tensors(checked(double_model())), held);
 }
 
-TEST(OnnxFile, IncludesTheModelMetadata) {
+TEST(OnnxFile, DescribesOnlyItsInterface) {
   std::map<std::string, std::string> held;
-  const onnx::ModelProto file = checked(float_model());
+  ModelFile model = float_model();
+  model.metadata = {
+      {"labels", R"(["a","b","c","d"])"}, {"row_fingerprint", "1"}, {"unheard_of", "2"}};
+  const onnx::ModelProto file = checked(model);
   for (const onnx::StringStringEntryProto& entry : file.metadata_props()) {
     held[entry.key()] = entry.value();
   }
-  EXPECT_EQ(held, float_model().metadata);
+  EXPECT_EQ(held, (decltype(held){{"labels", R"(["a","b","c","d"])"}}));
 }
 
 TEST(OnnxFile, SupportsTheDeepestTopology) {
@@ -153,12 +156,6 @@ TEST(OnnxFile, RejectsValuesOutOfFloatRange) {
   EXPECT_EQ(refusal(model), "a standard deviation of the model is too small for ONNX in float");
   model = small_model(-1e39);
   EXPECT_EQ(refusal(model), "layers.1.bias of the model is too large for ONNX in float");
-}
-
-TEST(OnnxFile, RejectsInvalidMetadata) {
-  ModelFile model = float_model();
-  model.metadata["classes"] = "\xFF";
-  EXPECT_EQ(error_of([&] { return encode_onnx(model); }), "the metadata of the model is not UTF-8");
 }
 
 TEST(OnnxFile, NamesALearnerWithoutAnExporter) {

@@ -96,19 +96,20 @@ export function ConfusionMatrix(props: { name?: string; labels: string[]; counts
   );
 }
 
+const ROWS_PER_POINT = 3;
+
 export function ResidualPlot({ of }: { of: Api["Residuals"] }) {
   const points = of.predicted
     .map((prediction, n): [number, number] => [prediction, of.actual[n] - prediction])
     .sort((a, b) => a[0] - b[0]);
-  const sample = `A sample of ${number(points.length)} of ${number(of.rows)} rows`;
+  const isSample = points.length < Math.floor(of.rows / ROWS_PER_POINT);
   return (
     <>
       <h3>Residuals (closer to 0 is better)</h3>
       <p class="hint">
-        {points.length === of.rows
-          ? "One point per row."
-          : `${sample}, which ${of.has_extremes ? "includes" : "may omit"} the largest errors.`}{" "}
-        Positions are rounded, so that they do not reveal a row.
+        {isSample &&
+          `A sample of ${number(of.rows)} rows, which ${of.has_extremes ? "includes" : "may omit"} the largest errors. `}
+        Each point is the mean of {ROWS_PER_POINT} similar rows, so that it does not reveal a row.
       </p>
       <Chart kind="scatter" x="predicted" y="actual minus predicted" series={[{ name: "residuals", points }]} />
     </>

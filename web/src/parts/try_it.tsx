@@ -8,9 +8,6 @@ import { PredictAsJob, PredictFile } from "./predict_file";
 
 type Props = { model: Api["ModelColumns"] };
 
-/** A column with more categories gets a text field. */
-const MENU_VALUES_MAX = 1000;
-
 export const useColumns = (version: string) =>
   useQuery(() => unwrap(api.GET("/api/v1/models/{model}/columns", modelParams(version))), [version]);
 export const predictionText = (prediction: Api["Prediction"]) =>
@@ -56,6 +53,34 @@ function rangeWarning({ name, range: [least, largest] }: Api["ModelColumn"], val
     : "";
 }
 
+type CategoryProps = { name: string; values: string[]; value: string; onChange: (value: string) => void };
+
+/** The server lists only the frequent `values`, so the others are typed in. */
+function CategoryField({ name, values, value, onChange }: CategoryProps) {
+  const [isTyped, setIsTyped] = useState(!values.includes(value));
+  return (
+    <div>
+      <Select
+        name={name}
+        value={isTyped ? "" : value}
+        options={[...values, ["", "(other or missing)"]]}
+        onChange={(chosen) => {
+          setIsTyped(!chosen);
+          onChange(chosen);
+        }}
+      />
+      {isTyped && (
+        <input
+          aria-label="Other value"
+          placeholder="missing"
+          value={value}
+          onInput={(event) => onChange(event.currentTarget.value)}
+        />
+      )}
+    </div>
+  );
+}
+
 /** The fields start from `example`, and from typical values for the columns that it lacks. */
 function Fields({ model, example = {} }: Props & { example?: Record<string, string> }) {
   const start = ({ name, type, typical }: Api["ModelColumn"]) =>
@@ -74,12 +99,12 @@ function Fields({ model, example = {} }: Props & { example?: Record<string, stri
   );
   const shown = useSlice(model.columns, 24);
   const field = ({ name, type, values, typical }: Api["ModelColumn"]) =>
-    type === "category" && values.length <= MENU_VALUES_MAX ? (
-      <Select
+    type === "category" && values.length > 0 ? (
+      <CategoryField
         key={name}
         name={nameOf(name)}
-        value={values.includes(row[name]) ? row[name] : ""}
-        options={[...values, ["", "(other or missing)"]]}
+        values={values}
+        value={row[name]}
         onChange={(value) => setRow({ ...row, [name]: value })}
       />
     ) : type === "text" ? (

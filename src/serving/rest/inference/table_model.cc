@@ -15,12 +15,16 @@ namespace gradmill::rest {
 namespace {
 
 constexpr std::uint64_t kJsonNumberBytesMax = 26;
+constexpr double kSecondsPerDay = 86'400;
 
 /// Returns the median, which is some row's value, without the digits that are small beside the
 /// column's spread.
 double typical_number(const table::NumericInput& input) {
   const double median = input.median.value_or(0);
-  if (median == 0 || !input.date_format.empty()) {
+  if (!input.date_format.empty()) {
+    return std::floor(median / kSecondsPerDay) * kSecondsPerDay + 0.0;
+  }
+  if (median == 0) {
     return median + 0.0;  // Turns -0 into 0.
   }
   const auto magnitude = [](double value) { return std::floor(std::log10(std::abs(value))); };
@@ -28,8 +32,11 @@ double typical_number(const table::NumericInput& input) {
       static_cast<int>(std::clamp(magnitude(median) - magnitude(input.deviation / 2), 0.0, 16.0));
   const double rounded =
       parse_real<double>(fmt::format("{:.{}e}", median, decimals)).value_or(median);
-  return input.edges.empty() ? rounded
-                             : std::clamp(rounded, input.edges.front(), input.edges.back());
+  if (input.edges.empty()) {
+    return rounded;
+  }
+  const auto [lowest, highest] = model::coarse_range(input.edges.front(), input.edges.back());
+  return std::clamp(rounded, lowest, highest);
 }
 
 }  // namespace
@@ -105,6 +112,7 @@ wire::ModelColumns columns_of(const TableModel& model) {
   if (all.labels.size() == 2 && model.served->layout.probabilities == 2) {
     all.__set_positive_class(all.labels.at(model.served->positive_class));
   }
+  const std::vector<model::ColumnProfile>& profiles = model.signature->training.columns;
   for (const table::EncodedColumn& encoded : model.signature->encoder.columns()) {
     wire::ModelColumn& column = all.columns.emplace_back();
     column.name = encoded.name;
@@ -112,12 +120,18 @@ wire::ModelColumns columns_of(const TableModel& model) {
       column.type = number->date_format.empty() ? "number" : "date";
       column.typical = input_text(*number, typical_number(*number));
       if (number->date_format.empty() && !number->edges.empty()) {
-        column.range = {number->edges.front(), number->edges.back()};
+        const auto [lowest, highest] =
+            model::coarse_range(number->edges.front(), number->edges.back());
+        column.range = {lowest, highest};
       }
     } else if (const auto* const category = std::get_if<table::CategoricalInput>(&encoded.input)) {
       column.type = "category";
-      column.values = category->values;
-      column.typical = column.values.empty() ? "" : column.values.front();
+      if (const std::size_t index = all.columns.size() - 1; index < profiles.size()) {
+        for (const std::uint32_t value : profiles[index].frequent) {
+          column.values.push_back(category->values[value]);
+        }
+      }
+      column.typical = column.values.empty() ? "other" : column.values.front();
     } else {
       column.type = "text";
     }
