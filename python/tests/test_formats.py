@@ -113,7 +113,6 @@ def test_directory_of_parts_with_several_batches(files):
     (files / "parts").mkdir()
     frame[:33_000].to_parquet(files / "parts/0.parquet")
     frame[33_000:].to_parquet(files / "parts/1.parquet")
-    frame[:9].to_excel(files / "parts/sample.xlsx")
     assert files.json("describe parts")["columns"] == files.json("describe whole.csv")["columns"]
 
 

@@ -99,8 +99,9 @@ std::size_t pipeline::matrix_rows(const MatrixView& matrix) {
 
 Dataset Dataset::read(const std::string& path, const std::string& sheet) {
   const pipeline::LocalInput input(path);
-  const std::vector<std::string> files = table::list_table_files(input.path());
-  return pipeline::ApiAccess::make_dataset({table::read_table(files, {.sheet = sheet}), files});
+  std::vector<std::string> files;
+  table::Table rows = table::read_tables(std::array{input.path()}, {.sheet = sheet}, &files);
+  return pipeline::ApiAccess::make_dataset({std::move(rows), files});
 }
 
 void Dataset::add_column(const std::string& name, std::span<const double> values) {

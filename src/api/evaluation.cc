@@ -40,10 +40,10 @@ pipeline::PredictionInput pipeline::input_to_evaluate(EvaluationInput& given,
   if (!given.items.empty() || (signature.backbone && signature.text_columns.empty())) {
     return items_to_evaluate(given, signature);
   }
-  table::Table table = given.path.empty()
-                           ? std::move(pipeline::ApiAccess::contents(given.data).table)
-                           : table::read_table(table::list_table_files(given.path),
-                                               pipeline::input_read_options(signature, {}, keep));
+  table::Table table =
+      given.path.empty()
+          ? std::move(pipeline::ApiAccess::contents(given.data).table)
+          : table::read_tables({&given.path, 1}, pipeline::input_read_options(signature, {}, keep));
   require_input(table.rows() > 0, "the data has no rows");
   pipeline::PredictionInput input = pipeline::identified_table_input(
       signature, std::move(table), given.path.empty() ? "the data" : given.path, keep);

@@ -11,6 +11,7 @@
 #include "api/local/url_input.h"
 #include "base/error.h"
 #include "base/processors.h"
+#include "model/bad_rows.h"
 #include "model/evaluation/difficulty.h"
 #include "model/evaluation/leaderboard.h"
 #include "model/evaluation/plots.h"
@@ -29,6 +30,7 @@
 #include "pipeline/predict/class_decision.h"
 #include "protocol/row_warnings.h"
 #include "table/cell_text.h"
+#include "table/encode/input_cells.h"
 #include "table/read/read_table.h"
 
 namespace gradmill {
@@ -60,6 +62,25 @@ pipeline::PredictionInput dataset_input(const model::Model& loaded, Dataset& dat
   pipeline::SourceTable& source = pipeline::ApiAccess::contents(data);
   return pipeline::table_input(
       table_signature(loaded), std::move(source.table), source.files.front());
+}
+
+/// Throws for the first row of a matrix that would get an error as a row of a table.
+void check_records(table::CellRows& records, const model::Signature& signature) {
+  const table::Header& header = signature.encoder.header();
+  const std::vector<table::EncodedColumn>& columns = signature.encoder.columns();
+  for (std::size_t row = 0; row * columns.size() < records.cells.size(); ++row) {
+    const auto cells = std::span(records.cells).subspan(row * columns.size(), columns.size());
+    for (std::size_t k = 0; k < columns.size() && !header.units.empty(); ++k) {
+      if (cells[k].is_number() &&
+          table::is_bare_percentage(cells[k].number(), columns[k], header)) {
+        cells[k] = table::Cell::of_text(records.texts.intern(records.texts.format_cell(cells[k])));
+      }
+    }
+    if (const std::string error = model::record_error(signature, cells, records.texts);
+        !error.empty()) {
+      throw invalid_input(fmt::format("row {}: {}", row + 1, error));
+    }
+  }
 }
 
 ImportanceResult importance_with_warnings(const model::Model& loaded,
@@ -282,11 +303,12 @@ std::string Model::parameters_sha256() const {
 
 Dataset Model::read(const std::string& path, const std::string& sheet) const {
   const pipeline::LocalInput input(path);
-  const std::vector<std::string> files = table::list_table_files(input.path());
-  return pipeline::ApiAccess::make_dataset(
-      {table::read_table(
-           files, pipeline::input_read_options(table_signature(*impl_->loaded), {.sheet = sheet})),
-       files});
+  std::vector<std::string> files;
+  table::Table rows = table::read_tables(
+      std::array{input.path()},
+      pipeline::input_read_options(table_signature(*impl_->loaded), {.sheet = sheet}),
+      &files);
+  return pipeline::ApiAccess::make_dataset({std::move(rows), files});
 }
 
 PredictionResult pipeline::predict_table(const model::Model& loaded,
@@ -333,6 +355,7 @@ PredictionResult Model::predict(const MatrixView& matrix, const RunOptions& opti
        table::na_numbers(impl_->loaded->signature().encoder.header().format)) {
     std::ranges::replace(records.cells, table::Cell::of_number(marker), table::Cell());
   }
+  check_records(records, impl_->loaded->signature());
   const Predictions predictions = impl_->loaded->predict(
       model::RecordRows{&records, rows}, {pipeline::thread_count(options), options.stop});
   return pipeline::to_prediction_result(predictions.view(impl_->loaded->layout()));
@@ -392,9 +415,12 @@ PredictionResult Model::embed(std::span<const InputItem> items, const RunOptions
 std::map<std::string, double> Model::evaluate(Dataset data, const RunOptions& options) const {
   const pipeline::PredictionInput input = dataset_input(*impl_->loaded, data);
   // The result cannot carry a warning, and the metrics of the remaining rows would mislead.
-  if (4 * input.incomplete.size() > input.rows()) {
-    throw invalid_input("over a quarter of the rows are unusable: " +
-                        input.table.bad_rows.front().message);
+  if (!input.table.bad_rows.empty()) {
+    const table::BadRow& first = input.table.bad_rows.front();
+    throw invalid_input(fmt::format(
+        "row {}: {}; remove the unusable rows, or use gradmill::evaluate(), which reports them",
+        first.row + 1,
+        first.message));
   }
   return pipeline::evaluate(*impl_->loaded,
                             input,

@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <ranges>
 
 #include "base/mapped_file.h"
 #include "base/processors.h"
 #include "base/spilled_bytes.h"
 #include "model/exchange/model_format.h"
+#include "model/exchange/model_lookup.h"
 #include "pipeline/embed/head_training.h"
 #include "pipeline/options/option_scope.h"
 #include "pipeline/read/idx_images.h"
@@ -15,6 +17,7 @@
 #include "pipeline/workflow/table_workflow.h"
 #include "table/read/array_table.h"
 #include "table/read/formats/file_format.h"
+#include "table/read/lakehouse.h"
 #include "table/read/partitions.h"
 #include "table/read/read_table.h"
 #include "table/table_codec.h"
@@ -388,10 +391,9 @@ class JobCreator {
 }  // namespace
 
 formats::ModelFile read_local_model(const std::string& name) {
-  for (const std::string& path : {name + ".safetensors", name}) {
-    if (std::error_code failure; std::filesystem::is_regular_file(path, failure)) {
-      return exchange::read_model_snapshot(path);
-    }
+  const std::string path = exchange::find_model_file(name).value_or(name);
+  if (std::error_code failure; std::filesystem::is_regular_file(path, failure)) {
+    return exchange::read_model_snapshot(path);
   }
   throw Error(ErrorCode::kNotFound, "there is no model file " + quoted_value(name, 200));
 }
@@ -429,7 +431,7 @@ std::vector<ObjectVersion> open_bucket_path(std::string& path,
                                             const Resolvers& resolvers,
                                             const std::stop_token& stop) {
   require_input(resolvers.buckets != nullptr, "s3:// URLs are not supported here");
-  std::vector<ObjectVersion> objects = list_objects(*resolvers.buckets, path, stop);
+  std::vector<ObjectVersion> objects = table::list_input_objects(*resolvers.buckets, path, stop);
   path = without_final_slash(path);
   return objects;
 }
@@ -458,6 +460,14 @@ std::map<std::string, StoredFile> open_stored_path(std::string& path, const Reso
         ErrorCode::kNotFound,
         "no such stored file or directory " + quoted_value(path, 200) + "; see gradmill file ls");
   }
+  table::refuse_lakehouse(
+      path, std::views::keys(files) | std::ranges::to<std::vector>(), [&](const std::string& log) {
+        std::vector<std::string> paths;
+        for (const StoredFile& file : resolvers.stored_directory(log.substr(scheme.size()) + '/')) {
+          paths.push_back(scheme + file.version.name);
+        }
+        return paths;
+      });
   return files;
 }
 

@@ -15,7 +15,7 @@ gradmill_sources(gradmill_model_schema
           profile/column_profile.cc profile/column_roles.cc profile/column_typing.cc profile/distribution.cc profile/diagnostics.cc
           profile/expected_columns.cc profile/label_order.cc profile/schema.cc
           table_codec.cc read/file_system.cc read/join_files.cc read/names.cc read/read_options.cc read/read_table.cc
-          read/partitions.cc
+          read/lakehouse.cc read/partitions.cc read/table_files.cc
           read/csv/decimal_separator.cc read/csv/dialect.cc read/csv/preamble.cc read/csv/quoted_lines.cc
           read/formats/file_format.cc read/formats/json_lines.cc read/formats/parquet_writer.cc
           read/formats/parquet_footer.cc read/formats/table_worker.cc read/formats/zipped_input.cc)

@@ -1,6 +1,6 @@
 gradmill_test(table_test unit
   SOURCES cells_test.cc adversarial_input_test.cc dialect_test.cc encoder_test.cc large_table_test.cc read_table_test.cc schema_test.cc
-          read_options_test.cc spellings_test.cc zip_archive_test.cc table_codec_test.cc
+          read_options_test.cc spellings_test.cc zip_archive_test.cc table_codec_test.cc table_files_test.cc
   LINK gradmill_model)
 
 add_executable(print_table print_table.cc)

@@ -38,10 +38,12 @@ class TableOperations:
         return self._start(arrow_reader.chunks(_file_of(request), rows))
 
     def read_workbook(self, request: Frame) -> Frame:
-        """Start converting the worksheet ``sheet`` to CSV."""
+        """Start converting the worksheet ``sheet`` to CSV, and report the ``hidden_sheets``."""
         from gradmill.worker import workbook
 
-        return self._start(workbook.chunks(_file_of(request), request.header["sheet"]))
+        chunks, hidden = workbook.convert(_file_of(request), request.header["sheet"])
+        self._start(chunks)
+        return Frame({"hidden_sheets": hidden})
 
     def write_parquet(self, request: Frame) -> Frame:
         """Start converting headerless CSV, whose columns have ``names`` and ``types``."""

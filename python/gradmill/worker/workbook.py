@@ -13,11 +13,18 @@ from gradmill._errors import InvalidInputError, blame_input
 _CHUNK_CHARACTERS = 1 << 18
 
 
-def chunks(file: BinaryIO, sheet: str) -> Iterator[bytes]:
-    """Yield the named sheet, or the only visible sheet with data, and close `file`."""
+def convert(file: BinaryIO, sheet: str) -> tuple[Iterator[bytes], str]:
+    """Read the named sheet, or the only visible sheet with data, and close `file`.
+
+    Returns its CSV in chunks and, if no sheet was named, a list of the hidden sheets with data.
+    """
     with file, blame_input("is not a valid workbook; save it again"):
         file.seek(0)
-        rows = _unmerged_rows(_choose_sheet(CalamineWorkbook.from_filelike(file), sheet))
+        chosen, hidden = _choose_sheet(CalamineWorkbook.from_filelike(file), sheet)
+        return _chunks(_unmerged_rows(chosen)), _listed(hidden)
+
+
+def _chunks(rows: list[list[Any]]) -> Iterator[bytes]:
     # Midnight arrives as a plain date, but a column needs one format.
     timed = {n for row in rows for n, value in enumerate(row) if isinstance(value, datetime)}
     text = io.StringIO()
@@ -31,17 +38,21 @@ def chunks(file: BinaryIO, sheet: str) -> Iterator[bytes]:
     yield text.getvalue().encode()
 
 
-def _choose_sheet(workbook: CalamineWorkbook, name: str) -> CalamineSheet:
+def _choose_sheet(workbook: CalamineWorkbook, name: str) -> tuple[CalamineSheet, list[str]]:
     if name in workbook.sheet_names:
-        return workbook.get_sheet_by_name(name, load_merged_cells=True)
+        return workbook.get_sheet_by_name(name, load_merged_cells=True), []
     if name:
         raise InvalidInputError(f"has no sheet {name!r}; it has {_listed(workbook.sheet_names)}")
-    visible = (
-        workbook.get_sheet_by_name(sheet.name, load_merged_cells=True)
-        for sheet in workbook.sheets_metadata
-        if sheet.typ == SheetTypeEnum.WorkSheet and sheet.visible == SheetVisibleEnum.Visible
-    )
-    filled = [sheet for sheet in visible if sheet.height > 0]
+    visible: list[CalamineSheet] = []
+    hidden: list[CalamineSheet] = []
+    for entry in workbook.sheets_metadata:
+        if entry.typ == SheetTypeEnum.WorkSheet:
+            sheet = workbook.get_sheet_by_name(entry.name, load_merged_cells=True)
+            if sheet.height > 0:
+                (visible if entry.visible == SheetVisibleEnum.Visible else hidden).append(sheet)
+    # A hidden sheet that starts like a visible one holds more rows of the same table.
+    starts = [sheet.to_python(nrows=1) for sheet in visible] if hidden else []
+    filled = visible + [sheet for sheet in hidden if sheet.to_python(nrows=1) in starts] or hidden
     if not filled:
         raise InvalidInputError("is empty")
     if len(filled) > 1:
@@ -49,7 +60,7 @@ def _choose_sheet(workbook: CalamineWorkbook, name: str) -> CalamineSheet:
             f"has {len(filled)} sheets ({_listed([sheet.name for sheet in filled])})",
             "several_sheets",
         )
-    return filled[0]
+    return filled[0], [sheet.name for sheet in hidden if sheet is not filled[0]]
 
 
 def _unmerged_rows(sheet: CalamineSheet) -> list[list[Any]]:

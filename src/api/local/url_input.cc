@@ -13,6 +13,7 @@
 #include "blob/url_transfers.h"
 #include "pipeline/read/image_files.h"
 #include "protocol/file_name.h"
+#include "table/read/lakehouse.h"
 #include "table/read/partitions.h"
 
 namespace gradmill::pipeline {
@@ -47,7 +48,7 @@ void copy_objects(const std::string& url,
                   const UrlCopyOptions& options) {
   constexpr std::size_t kConcurrentObjects = 8;
   const std::size_t root = without_final_slash(url).size();
-  std::vector<ObjectVersion> objects = list_objects(buckets, url, options.stop);
+  std::vector<ObjectVersion> objects = table::list_input_objects(buckets, url, options.stop);
   std::erase_if(objects, [&](const ObjectVersion& object) {
     return object.url.size() > root && (is_hidden_path(object.url.substr(root + 1)) ||
                                         object.url.find("/_temporary/", root) != std::string::npos);

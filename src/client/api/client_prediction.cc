@@ -37,14 +37,17 @@ pipeline::PredictionInput read_job_input(const std::string& path,
         image.name.replace(0, path.size(), name);
       }
     }
-  } else if (const std::vector<std::string> files = table::list_table_files(path);
+  } else if (const auto [files, ignored] = table::list_tables(path);
              pipeline::reads_table_rows(model, files.front())) {
     return pipeline::identified_table_input(
         signature,
-        table::read_table(files, pipeline::input_read_options(signature, {}, keep)),
+        table::read_tables({&path, 1}, pipeline::input_read_options(signature, {}, keep)),
         name,
         keep);
   } else {
+    if (!ignored.empty()) {
+      input.warnings.push_back(table::ignored_files_note(ignored));
+    }
     for (const std::string& file : files) {
       std::ranges::move(pipeline::read_texts(file, signature, {}, input.warnings),
                         std::back_inserter(input.items));

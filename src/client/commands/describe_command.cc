@@ -16,8 +16,12 @@ int run(const DescribeRequest& request, CoordinatorClient& /*link*/, const Conso
     write_schema(console.out, *images, request.format);
     return program::kSucceeded;
   }
-  table::Table table =
-      table::read_table(pipeline::find_data_files({request.tables}).training, request.reading);
+  pipeline::DataFiles files = pipeline::find_data_files({request.tables});
+  table::Table table = table::read_table(files.training, request.reading);
+  files.ignored.insert_range(files.ignored.begin(), files.validation);
+  if (!files.ignored.empty()) {
+    table.notes.push_back(table::ignored_files_note(files.ignored));
+  }
   table::SchemaOptions options = request.columns;
   options.uses_text = true;  // As the default recipe does.
   table::Schema schema = table::infer_schema(table, options);

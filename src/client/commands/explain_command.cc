@@ -14,6 +14,7 @@
 #include "model/explanation/importance.h"
 #include "model/explanation/shapley.h"
 #include "pipeline/evaluate/evaluation.h"
+#include "table/read/read_table.h"
 
 namespace gradmill::client {
 namespace {
@@ -84,7 +85,7 @@ int run(const ExplainRequest& request, CoordinatorClient& link, const Console& c
   const std::optional<std::size_t> chosen = class_to_explain(request, signature);
   const pipeline::PredictionInput input = pipeline::table_input(
       signature,
-      read_tables(request.tables, pipeline::input_read_options(signature, request.reading)),
+      table::read_tables(request.tables, pipeline::input_read_options(signature, request.reading)),
       request.tables.front() == "-" ? "stdin" : request.tables.front());
   console.warn(input.all_warnings());
   const model::PredictOptions options{request.threads.value_or(usable_processors()), console.stop};

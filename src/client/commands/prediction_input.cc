@@ -34,6 +34,7 @@ pipeline::ItemSet read_image_items(const std::vector<std::string>& paths,
       std::ranges::move(pipeline::read_idx_images(path, table::local_files()),
                         std::back_inserter(items));
     } else {
+      check_outside_directory(output, path);
       std::ranges::move(pipeline::list_images({path}, warnings), std::back_inserter(items));
     }
   }
@@ -68,7 +69,11 @@ pipeline::ItemSet read_text_items(const model::Signature& signature,
                           as_argument(path));
     }
     check_not_input_file("--output", output, path);
-    for (const std::string& file : table::list_table_files(path)) {
+    const auto [files, ignored] = table::list_tables(path);
+    if (!ignored.empty()) {
+      warnings.push_back(table::ignored_files_note(ignored));
+    }
+    for (const std::string& file : files) {
       std::ranges::move(
           pipeline::read_texts(file, signature, {options.text_column, options.label}, warnings),
           std::back_inserter(items));
@@ -122,7 +127,7 @@ pipeline::PredictionInput read_table_rows(const InputArguments& arguments,
   const std::string name = row ? "--row" : paths.front() == "-" ? "stdin" : paths.front();
   pipeline::PredictionInput input = pipeline::identified_table_input(
       signature,
-      row ? table::parse_table(*row, name, reading) : read_tables(paths, reading),
+      row ? table::parse_table(*row, name, reading) : table::read_tables(paths, reading),
       name,
       rows.keep);
 
@@ -180,14 +185,6 @@ model::Signature fetch_signature(CoordinatorClient& link,
       (model.has_encoder && (names_targets || (arguments.items.text.empty() &&
                                                std::ranges::any_of(arguments.paths, has_table))));
   return needs_file ? signature_of(link, model) : model::Signature::plain(model);
-}
-
-table::Table read_tables(const std::vector<std::string>& paths, const table::ReadOptions& options) {
-  std::vector<std::string> files;
-  for (const std::string& path : paths) {
-    std::ranges::move(table::list_table_files(path), std::back_inserter(files));
-  }
-  return table::read_table(files, options);
 }
 
 pipeline::PredictionInput read_input(const InputArguments& arguments,

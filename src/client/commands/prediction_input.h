@@ -28,10 +28,6 @@ struct InputArguments {
                                                const ServedModel& model,
                                                const InputArguments& arguments);
 
-/// Parses the tables in `paths`, which are files or directories. Throws Error(kInvalidInput).
-[[nodiscard]] table::Table read_tables(const std::vector<std::string>& paths,
-                                       const table::ReadOptions& options);
-
 /// Reads the input of `model`. Throws Error(kInvalidInput) if the input is empty, does not fit the
 /// model or would be overwritten, or if an option does not apply to it.
 [[nodiscard]] pipeline::PredictionInput read_input(const InputArguments& arguments,

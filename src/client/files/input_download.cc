@@ -6,6 +6,7 @@
 #include "client/link/cluster_buckets.h"
 #include "pipeline/read/item_set.h"
 #include "table/read/array_table.h"
+#include "table/read/lakehouse.h"
 #include "table/read/partitions.h"
 #include "table/read/read_table.h"
 
@@ -38,6 +39,18 @@ std::vector<FileDownload> input_downloads(CoordinatorClient& link,
     return {{input, local}};
   }
   std::vector<FileDownload> files = directory_downloads(link, {.prefix = input.name + '/'}, local);
+  const auto paths_of = [](const std::vector<FileDownload>& downloads) {
+    std::vector<std::string> paths;
+    for (const FileDownload& download : downloads) {
+      paths.push_back(std::string(kStoreScheme) + download.file.name);
+    }
+    return paths;
+  };
+  table::refuse_lakehouse(
+      std::string(kStoreScheme) + input.name, paths_of(files), [&](const std::string& log) {
+        return paths_of(
+            directory_downloads(link, {.prefix = log.substr(kStoreScheme.size()) + '/'}, ""));
+      });
   std::erase_if(files, [&](const FileDownload& file) {
     return pipeline::is_hidden_path(file.file.name.substr(input.name.size() + 1));
   });

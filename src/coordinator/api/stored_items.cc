@@ -10,6 +10,7 @@
 #include "pipeline/read/idx_images.h"
 #include "pipeline/split/stage_runner.h"
 #include "table/read/array_table.h"
+#include "table/read/lakehouse.h"
 #include "table/read/read_table.h"
 
 namespace gradmill::coordinator::web {
@@ -190,13 +191,13 @@ table::Table read_bucket_table(const Call& call,
   Buckets& buckets = *call.backend.coordinator.buckets();
   pipeline::LocalStageRunner runner(1, {}, loader_of({}), &buckets);
   pipeline::FileContents contents;
-  for (const ObjectVersion& object : list_objects(buckets, url)) {
+  for (const ObjectVersion& object : table::list_input_objects(buckets, url)) {
     contents[object.url] = runner.add_object(object);
   }
   call.bucket_use = " reads " + url;
   const std::uint64_t bytes_max = call.backend.uploads.bytes_max();
   const pipeline::BlobFiles files(contents, runner.loader(), bytes_max);
-  const std::vector<std::string> paths = table::list_table_files(without_final_slash(url), files);
+  const auto [paths, ignored] = table::list_tables(without_final_slash(url), files);
   std::size_t count = 0;
   for (std::uint64_t bytes = 0; count < paths.size() && bytes < enough_bytes; ++count) {
     bytes += content_size(contents.at(paths[count]));
@@ -206,6 +207,9 @@ table::Table read_bucket_table(const Call& call,
                       "command line");
   }
   table::Table table = table::read_table(std::span(paths).first(count), options, files);
+  if (!ignored.empty()) {
+    table.notes.push_back(table::ignored_files_note(ignored));
+  }
   if (count < paths.size()) {
     table.notes.push_back(
         {.code = "sampled",

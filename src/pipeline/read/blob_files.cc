@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/plain_text.h"
+#include "protocol/file_name.h"
 
 namespace gradmill::pipeline {
 namespace {
@@ -28,6 +29,12 @@ class ExtentSource final : public table::ByteSource {
   std::string_view unread_;
 };
 
+/// Returns whether `path` is store:NAME@VERSION, which is no entry of its directory.
+bool is_pinned_version(const std::string& path) {
+  const std::size_t at = path.find_last_not_of("0123456789");
+  return path.starts_with(kStoreScheme) && at + 1 < path.size() && path[at] == '@';
+}
+
 }  // namespace
 
 bool BlobFiles::is_directory(const std::string& path) const {
@@ -52,7 +59,9 @@ std::vector<std::string> BlobFiles::list_recursively(const std::string& director
   for (auto file = files_.lower_bound(prefix);
        file != files_.end() && file->first.starts_with(prefix);
        ++file) {
-    names.push_back(file->first.substr(prefix.size()));
+    if (!is_pinned_version(file->first)) {
+      names.push_back(file->first.substr(prefix.size()));
+    }
   }
   return names;
 }

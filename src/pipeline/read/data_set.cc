@@ -1,50 +1,112 @@
 #include "pipeline/read/data_set.h"
 
 #include <algorithm>
+#include <array>
 #include <filesystem>
+#include <map>
 #include <string_view>
 #include <utility>
 
+#include <fmt/core.h>
+
 #include "base/buckets.h"
 #include "base/error.h"
+#include "base/plain_text.h"
 #include "protocol/file_name.h"
+#include "table/read/csv/text_input.h"
 #include "table/read/formats/file_format.h"
+#include "table/read/lakehouse.h"
 #include "table/read/read_table.h"
 
 namespace gradmill::pipeline {
 namespace {
 
-bool name_matches(const std::string& file, std::string_view prefix, std::string_view suffix) {
-  return std::filesystem::path(file).filename().string().starts_with(prefix) &&
-         file.ends_with(suffix);
+/// Returns whether a file's name starts with one of the lower-case `words`, optionally followed by
+/// "set" or "data". The word must end there: train_1, Train2 and trainData match, but not trains.
+bool starts_with_word(const std::string& file, std::initializer_list<std::string_view> words) {
+  const std::string name = std::filesystem::path(file).filename();
+  const std::string lower = table::to_lower_ascii(name);
+  const auto is_lower = [](char c) { return c >= 'a' && c <= 'z'; };
+  const auto ends_word = [&](std::size_t at) {
+    return at == name.size() ||
+           (!is_lower(lower[at]) && static_cast<unsigned char>(name[at]) < 128) ||
+           (is_lower(name[at - 1]) && name[at] != lower[at]);
+  };
+  return std::ranges::any_of(words, [&](std::string_view word) {
+    return std::ranges::any_of(std::array{"", "set", "data"}, [&](const char* suffix) {
+      const std::string start = std::string(word) + suffix;
+      return lower.starts_with(start) && ends_word(start.size());
+    });
+  });
 }
 
-void add_directory(const std::vector<std::string>& all, DataFiles& files) {
-  const auto has = [&](std::string_view prefix, std::string_view suffix) {
-    return std::any_of(all.begin(), all.end(), [&](const std::string& file) {
-      return name_matches(file, prefix, suffix);
-    });
-  };
-  // In the layout of data/letters (train_*.txt and validate_*.txt), all other files are ignored.
-  const bool has_letters_layout = has("train_", ".txt") && has("validate_", ".txt");
-  const std::string_view suffix = has_letters_layout ? ".txt" : "";
-  const std::string_view training = has_letters_layout ? "train_" : has("train", "") ? "train" : "";
-  for (const std::string& file : all) {
-    if (name_matches(file, has_letters_layout ? "validate_" : "valid", suffix)) {
-      files.validation.push_back(file);
+bool is_training_name(const std::string& file) {
+  return starts_with_word(file, {"train", "training"});
+}
+
+bool is_validation_name(const std::string& file) {
+  return starts_with_word(file, {"valid", "validate", "validation"});
+}
+
+bool is_test_name(const std::string& file) {
+  return starts_with_word(file, {"test", "testing", "t10k", "holdout"}) ||
+         table::to_lower_ascii(std::filesystem::path(file).filename()).contains("submission");
+}
+
+/// Returns whether the user's `path` means `file`. A stored file has a version suffix.
+bool names_data_file(const std::string& path, const std::string& file) {
+  std::error_code failure;
+  return path == file || path.starts_with(file + '@') ||
+         std::filesystem::equivalent(path, file, failure);
+}
+
+void add_directory(table::TableListing listing, const std::string& validation, DataFiles& files) {
+  const auto training = std::ranges::find_if(listing.files, is_training_name);
+  const bool has_roles = training != listing.files.end();
+  for (const std::string& file : listing.files) {
+    if (is_validation_name(file) || (has_roles && starts_with_word(file, {"val"}))) {
+      (validation.empty() ? files.validation : files.ignored).push_back(file);
+    } else if (!has_roles || is_training_name(file)) {
+      files.training.push_back(file);
+    } else if (is_test_name(file) || names_data_file(validation, file)) {
+      files.ignored.push_back(file);
     } else {
-      (name_matches(file, training, suffix) ? files.training : files.ignored).push_back(file);
+      throw invalid_input(
+          fmt::format("{}: could be training data or not, because {} is named as the training "
+                      "set; name the files to read instead of their directory",
+                      plain_line(file),
+                      plain_line(*training)));
     }
+  }
+  files.ignored.append_range(std::move(listing.ignored));
+}
+
+/// A shell pattern such as orders/*.parquet stands for the directory.
+void refuse_lakehouse_patterns(const std::vector<std::string>& paths,
+                               const FileSystemOf& files_of) {
+  std::map<std::string, std::vector<std::string>> by_directory;
+  for (const std::string& path : paths) {
+    if (paths.size() > 1 && &files_of(path) == &table::local_files()) {
+      by_directory[std::filesystem::path(path).parent_path()].push_back(path);
+    }
+  }
+  for (const auto& [directory, files] : by_directory) {
+    table::refuse_local_lakehouse_above(directory, files);
   }
 }
 
 }  // namespace
 
+bool is_held_out_name(const std::string& path) {
+  return is_validation_name(path) || starts_with_word(path, {"val"}) || is_test_name(path);
+}
+
 DataFiles find_data_files(const DataPaths& paths, const FileSystemOf& files_of) {
+  refuse_lakehouse_patterns(paths.training, files_of);
   DataFiles files;
   for (const std::string& path : paths.training) {
     if (files_of(path).is_directory(path)) {
-      add_directory(table::list_table_files(path, files_of(path)), files);
+      add_directory(table::list_tables(path, files_of(path)), paths.validation, files);
     } else {
       files.training.push_back(path);
     }
@@ -53,16 +115,20 @@ DataFiles find_data_files(const DataPaths& paths, const FileSystemOf& files_of) 
     throw invalid_input(paths.training.front() +
                         ": contains only validation files; add a training file");
   }
+  std::vector<std::string> named = paths.training;
   if (!paths.validation.empty()) {
-    files.validation = table::list_table_files(paths.validation, files_of(paths.validation));
+    table::TableListing listing = table::list_tables(paths.validation, files_of(paths.validation));
+    files.validation = std::move(listing.files);
+    files.ignored.append_range(listing.ignored);
+    named.push_back(paths.validation);
   }
+  std::erase_if(files.ignored, [&](const std::string& file) {
+    return std::ranges::contains(files.validation, file) ||
+           std::ranges::any_of(named, [&](const std::string& path) {
+             return names_data_file(path, without_final_slash(file));
+           });
+  });
   return files;
-}
-
-Diagnostic ignored_files_note(const std::vector<std::string>& ignored) {
-  return {.code = "files_ignored",
-          .message = "files ignored because they are not named like the train* files: " +
-                     std::to_string(ignored.size()) + ", e.g. " + ignored.front()};
 }
 
 DataSet read_data_set(DataFiles files,

@@ -8,6 +8,7 @@
 
 #include "pipeline/options/training_options.h"
 #include "table/read/file_system.h"
+#include "table/read/table_files.h"
 #include "table/table.h"
 
 namespace gradmill::pipeline {
@@ -25,22 +26,26 @@ using FileSystemOf = std::function<const table::FileSystem&(const std::string& p
 struct DataFiles {
   std::vector<std::string> training;
   std::vector<std::string> validation;
-  std::vector<std::string> ignored;  ///< Files in a data directory that the job does not use.
+  std::vector<std::string> ignored;  ///< The unused files and subdirectories of a data directory.
 };
 
 /// Expands files and directories into lists of training and validation files.
 ///
-/// Within a directory, files named "valid*" are validation data. If any files are named "train*",
-/// only those are training data. A non-empty `validation` path replaces the validation files found
-/// this way. Throws Error(kInvalidInput) if there is no training file.
+/// Within a directory, names that start with the word "valid" or "validation" are validation data.
+/// If some start with the word "train", only those are training data, and test files are ignored. A
+/// non-empty `validation` path replaces the validation files found this way. Throws
+/// Error(kInvalidInput) like table::list_tables(), if there is no training file, or if a file
+/// beside "train" files has no role.
 [[nodiscard]] DataFiles find_data_files(
     const DataPaths& paths,
     const FileSystemOf& files_of = [](const std::string&) -> const table::FileSystem& {
       return table::local_files();
     });
 
-/// Describes the ignored files, of which there must be at least one.
-[[nodiscard]] Diagnostic ignored_files_note(const std::vector<std::string>& ignored);
+/// Returns whether the last component of `path` is named like a validation or test set.
+[[nodiscard]] bool is_held_out_name(const std::string& path);
+
+using table::ignored_files_note;
 
 /// The name of the column that DataSet::has_appended_weights refers to.
 inline constexpr const char* kAppendedWeightColumn = "(sample weight)";

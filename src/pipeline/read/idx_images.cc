@@ -158,10 +158,6 @@ std::optional<ImageSet> find_idx_images(const DataPaths& paths, const FileSystem
       if (!table::find_label_file(path, files_of(path))) {
         throw table::missing_label_file(path);
       }
-      // A stored file that is named directly has a version suffix.
-      std::erase_if(files.ignored, [&](const std::string& ignored) {
-        return path == ignored || path.starts_with(ignored + '@');
-      });
     }
     return all;
   };

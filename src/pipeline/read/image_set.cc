@@ -1,13 +1,16 @@
 #include "pipeline/read/image_set.h"
 
 #include <algorithm>
+#include <array>
 #include <filesystem>
 #include <map>
 #include <set>
 
 #include <fmt/core.h>
 
+#include "base/buckets.h"
 #include "base/error.h"
+#include "base/plain_text.h"
 
 namespace gradmill::pipeline {
 namespace {
@@ -20,20 +23,65 @@ bool may_hold_tables(const std::string& directory, const table::FileSystem& file
   });
 }
 
+/// Accounts for the entries beside train/. `has_validation` says that the user names another set.
+void add_other_splits(const std::filesystem::path& directory,
+                      bool has_validation,
+                      const table::FileSystem& files,
+                      ImageSet& images) {
+  // Their order here is that of the validation images.
+  constexpr auto kValidationNames = std::to_array<std::string_view>({"validation", "valid", "val"});
+  for (const std::string_view name : kValidationNames) {
+    if (!has_validation) {
+      images.validation.append_range(images_below(directory / name, files, images.warnings));
+    }
+  }
+  std::vector<std::string> entries = files.list(directory);
+  std::ranges::sort(entries);
+  for (const std::string& entry : entries) {
+    const std::string name = std::filesystem::path(entry).filename();
+    const bool is_validation = std::ranges::contains(kValidationNames, name);
+    if (name == "train" || name.starts_with('.') || (is_validation && !has_validation)) {
+      continue;
+    }
+    Diagnostics unused;
+    if (is_image_name(name)) {
+      images.ignored_files.push_back(entry);
+    } else if (!images_below(entry, files, unused).empty()) {
+      images.ignored_files.push_back(entry + '/');
+    }
+  }
+}
+
 ImageSet images_of_directory(const std::filesystem::path& directory,
+                             bool has_validation,
                              const table::FileSystem& files) {
   ImageSet images;
   images.training = images_below(directory / "train", files, images.warnings);
   if (class_count(images.training) < 2) {
     images.warnings.clear();
     images.training = images_below(directory, files, images.warnings);
-    return images;
-  }
-  for (const char* const name : {"validation", "valid", "val"}) {
-    std::ranges::move(images_below(directory / name, files, images.warnings),
-                      std::back_inserter(images.validation));
+  } else {
+    add_other_splits(directory, has_validation, files, images);
   }
   return images;
+}
+
+/// Drops the validation path from `ignored`, and rejects a folder beside train/ that is no split.
+/// It could be a class, as in bus/ and train/.
+void check_ignored_folders(std::vector<std::string>& ignored, const std::string& validation) {
+  std::erase_if(ignored, [&](const std::string& path) {
+    std::error_code failure;
+    return without_final_slash(path) == without_final_slash(validation) ||
+           std::filesystem::equivalent(path, validation, failure);
+  });
+  for (const std::string& path : ignored) {
+    if (const std::string folder = without_final_slash(path);
+        folder != path && !is_held_out_name(folder)) {
+      throw invalid_input(plain_line(path) +
+                          ": could be training data or not, because train/ beside it has class "
+                          "folders; name that directory instead, or rename it if it is a class");
+    }
+  }
 }
 
 /// Returns the warnings about an image set with these numbers of training images by class.
@@ -115,7 +163,7 @@ std::optional<ImageSet> find_image_set(const DataPaths& paths,
                                        const FileSystemOf& files_of) {
   ImageSet all;
   for (const std::string& path : paths.training) {
-    ImageSet images = images_of_directory(path, files_of(path));
+    ImageSet images = images_of_directory(path, !paths.validation.empty(), files_of(path));
     // Image collections often include a licence file, and tables a folder of plots.
     const bool is_collection = class_count(images.training) > 1 && !has_label_column;
     if (images.training.empty() || (!is_collection && may_hold_tables(path, files_of(path)))) {
@@ -124,7 +172,9 @@ std::optional<ImageSet> find_image_set(const DataPaths& paths,
     std::ranges::move(images.training, std::back_inserter(all.training));
     std::ranges::move(images.validation, std::back_inserter(all.validation));
     std::ranges::move(images.warnings, std::back_inserter(all.warnings));
+    all.ignored_files.append_range(images.ignored_files);
   }
+  check_ignored_folders(all.ignored_files, paths.validation);
   if (!paths.validation.empty()) {
     all.validation = images_below(paths.validation, files_of(paths.validation), all.warnings);
     if (all.validation.empty()) {

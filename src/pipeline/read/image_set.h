@@ -14,14 +14,14 @@ struct ImageSet {
   ItemSet validation{};
   Diagnostics warnings{};        ///< About skipped files.
   std::uint32_t image_size = 0;  ///< The longer side of IDX images; 0 for image files.
-  /// The IDX files of a directory that are not named like its training files, such as a test set.
+  /// The images, IDX files and folders beside the training set, such as a test set.
   std::vector<std::string> ignored_files{};
 };
 
 /// Lists the images at `paths`, or returns nullopt if they are tables. A directory holds either
 /// class folders, or train/ and optionally validation/, valid/ or val/ with class folders inside.
 /// If it also has other files, `has_label_column` decides for tables. Throws Error(kInvalidInput)
-/// if the validation path has no images.
+/// if the validation path has no images, or if a folder beside train/ is no validation or test set.
 [[nodiscard]] std::optional<ImageSet> find_image_set(const DataPaths& paths,
                                                      bool has_label_column,
                                                      const FileSystemOf& files_of);

@@ -10,16 +10,10 @@
 #include "table/read/file_system.h"
 #include "table/read/raw_rows.h"
 #include "table/read/read_options.h"
+#include "table/read/table_files.h"
 #include "table/table.h"
 
 namespace gradmill::table {
-
-/// Expands `path` to a list of table files. A directory yields its files with a supported extension
-/// in natural order (part2 before part10), including those in `key=value` directories; any other
-/// path, including "-", is returned as is. Throws Error(kInvalidInput) if a directory is unreadable
-/// or contains no table files.
-[[nodiscard]] std::vector<std::string> list_table_files(
-    const std::string& path, const FileSystem& file_system = local_files());
 
 /// Reads `files` ("-" is standard input) and concatenates their rows. The format, dialect and
 /// header of each file are detected unless `options` specifies them. Files with headers may order
@@ -28,6 +22,12 @@ namespace gradmill::table {
 [[nodiscard]] Table read_table(std::span<const std::string> files,
                                const ReadOptions& options = {},
                                const FileSystem& file_system = local_files());
+
+/// Reads the files of list_tables() for each of `paths` as one table, with a note if there are
+/// ignored subdirectories. `files`, if given, receives their paths. Throws like both functions.
+[[nodiscard]] Table read_tables(std::span<const std::string> paths,
+                                const ReadOptions& options,
+                                std::vector<std::string>* files = nullptr);
 
 /// Parses a table from the uncompressed file contents `text`, like read_table(). `name` is the file
 /// name to use in messages.

@@ -146,6 +146,13 @@ export async function uploadImageSet(chosen: ChosenFile[], onProgress: OnProgres
   const hasRoot = new Set(images.map(({ path }) => path[0])).size === 1;
   const { files, classes } = arrange(hasRoot ? withoutRoot(images) : images);
   if (classes < 2) throw new Error("training requires at least two folders of images, one per class");
+  const arranged = new Set(files.map(({ file }) => file));
+  const stray = images.find(({ file }) => !arranged.has(file));
+  if (stray)
+    throw new Error(
+      `nothing was uploaded, because ${stray.path.join("/")} is not in a class folder of the training or validation ` +
+        "set; move it",
+    );
   // Merging with an earlier upload could put an image into both the training and validation sets.
   const prefix = await unusedFolder("images", hasRoot ? images[0].path[0] : "photos");
   saveStored(

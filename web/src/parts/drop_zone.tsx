@@ -52,6 +52,13 @@ export function DropZone({ compact = false }) {
     const entries = Array.from(items).flatMap((item) => item.webkitGetAsEntry() ?? []);
     if (entries.some((entry) => entry.isDirectory || isImageName(entry.name) || isIdxName(entry.name)))
       uploadImages(filesBelow(entries));
+    else if (files.length > 1)
+      act(async () => {
+        throw new Error(
+          `nothing was uploaded, because ${files[0].name} and ${files[1].name} are separate files; drop one table, ` +
+            "or train on their directory from the command line",
+        );
+      });
     else if (files[0]) upload(files[0]);
   };
   // Accept drops anywhere in the window. Otherwise a near miss makes the browser open the file.

@@ -1,8 +1,8 @@
 #include "table/read/formats/file_format.h"
 
 #include <algorithm>
-#include <array>
 #include <filesystem>
+#include <ranges>
 #include <utility>
 
 #include "base/formats/text.h"
@@ -14,6 +14,13 @@
 
 namespace gradmill::table {
 namespace {
+
+/// `endings` are separated by spaces.
+bool ends_with_any(std::string_view name, std::string_view endings) {
+  return std::ranges::any_of(std::views::split(endings, ' '), [&](const auto& ending) {
+    return name.ends_with(std::string_view(ending));
+  });
+}
 
 /// Writes the original text of all columns as CSV.
 RawRows raw_rows_of(const Table& table) {
@@ -75,16 +82,52 @@ std::string uncompressed_name(const std::string& path) {
 }
 
 bool has_table_extension(const std::string& path) {
-  constexpr auto kExtensions = std::to_array<std::string_view>(
-      {".csv", ".tsv", ".parquet", ".arrow", ".arrows", ".feather", ".jsonl", ".ndjson", ".xlsx"});
-  const std::string name = uncompressed_name(to_lower_ascii(path));
-  return std::ranges::any_of(kExtensions,
-                             [&](std::string_view extension) { return name.ends_with(extension); });
+  return ends_with_any(uncompressed_name(to_lower_ascii(path)),
+                       ".csv .tsv .psv .parquet .parq .pq .arrow .arrows .feather .jsonl .ndjson "
+                       ".xlsx");
 }
 
 bool is_auxiliary_file(std::string_view name) {
   return name.starts_with('.') || name.starts_with("~$") || name.starts_with("readme.") ||
          name.starts_with("license.");
+}
+
+FileKind kind_of_file(const std::string& path) {
+  constexpr std::string_view kOtherEndings =
+      ".md .rst .pdf .doc .docx .ppt .pptx .html .htm .names .info .yaml .yml .toml .ini .cfg "
+      ".py .pyc .ipynb .r .rmd .sql .sh .safetensors .onnx .crc .md5 .sha256 .metadata .dvc "
+      ".png .jpg .jpeg .gif .svg .webp .bmp .tif .tiff .avif .heic thumbs.db _$folder$";
+  constexpr std::string_view kOtherNames =
+      "/readme /license /licence /copying /notice /changelog /makefile /dockerfile /manifest "
+      "/md5sums /sha256sums";
+  const std::string lower = to_lower_ascii(path);
+  const std::string name = uncompressed_name(lower);
+  if (name.starts_with('.') || name.starts_with("~$")) {
+    return FileKind::kOther;
+  }
+  if (has_table_extension(lower)) {
+    return FileKind::kTable;
+  }
+  if (ends_with_any(name, ".npy .npz idx3-ubyte idx1-ubyte")) {
+    return FileKind::kArray;
+  }
+  if (ends_with_any(name, kOtherEndings) || ends_with_any('/' + name, kOtherNames) ||
+      is_auxiliary_file(name)) {
+    return FileKind::kOther;
+  }
+  if (ends_with_any(
+          name,
+          ".log metadata.json manifest.json schema.json datapackage.json dataset_info.json")) {
+    return FileKind::kSidecar;
+  }
+  if (ends_with_any(name, ".txt .data .dat .tab .json")) {
+    return FileKind::kTable;
+  }
+  if (name.starts_with('_')) {
+    return FileKind::kOther;
+  }
+  // An archive such as download.zip often lies beside the files that it holds.
+  return name.contains('.') || lower.ends_with(".zip") ? FileKind::kUnknown : FileKind::kTable;
 }
 
 FileTable read_any_format(ByteInput& input, const ReadOptions& options, RawRows* raw) {
@@ -103,7 +146,13 @@ FileTable read_any_format(ByteInput& input, const ReadOptions& options, RawRows*
   of_worksheet.format.delimiter = ',';
   of_worksheet.format.decimal = '.';
   of_worksheet.format.encoding.clear();
-  return read_text_table(zipped.bytes, of_worksheet, raw);
+  FileTable file = read_text_table(zipped.bytes, of_worksheet, raw);
+  if (!zipped.hidden_sheets.empty()) {
+    file.table.notes.push_back(
+        {.code = "sheets_ignored",
+         .message = input.name() + ": hidden sheets are ignored: " + zipped.hidden_sheets});
+  }
+  return file;
 }
 
 }  // namespace gradmill::table

@@ -28,6 +28,20 @@ enum class FileFormat {
 /// Returns whether the lower-case `name` is that of a hidden, lock, README or LICENSE file.
 [[nodiscard]] bool is_auxiliary_file(std::string_view name);
 
+/// What a file in a directory or archive holds, judging by its name.
+enum class FileKind {
+  kTable,    ///< Including a name without an extension, as Athena and Hive write them.
+  kArray,    ///< NumPy or IDX, with features or labels.
+  kOther,    ///< No rows: a hidden file, a marker such as _SUCCESS, a document, code or an image.
+  kSidecar,  ///< A log or JSON metadata, which is rarely a table.
+  kUnknown,  ///< It could be a table in a format that is not supported.
+};
+
+[[nodiscard]] FileKind kind_of_file(const std::string& path);
+[[nodiscard]] inline bool may_be_table(FileKind kind) {
+  return kind != FileKind::kOther && kind != FileKind::kSidecar;
+}
+
 /// Reads a file in any FileFormat, with the contract of read_text_table(). `raw` receives the rows
 /// of other formats as CSV. Input in memory has no size limit, so it must be delimited text.
 [[nodiscard]] FileTable read_any_format(ByteInput& input, const ReadOptions& options, RawRows* raw);

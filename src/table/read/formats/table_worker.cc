@@ -61,8 +61,8 @@ TableWorker::TableWorker(Library library, std::string name, std::stop_token stop
   }
 }
 
-void TableWorker::start(const nlohmann::json& request, const Descriptor& file) {
-  call(request, file.get());
+worker::Response TableWorker::start(const nlohmann::json& request, const Descriptor& file) {
+  return call(request, file.get());
 }
 
 std::optional<std::string> TableWorker::next() {

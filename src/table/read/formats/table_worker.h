@@ -23,8 +23,9 @@ class TableWorker {
   /// Changes the prefix of messages.
   void rename(std::string name) { name_ = std::move(name); }
 
-  /// Begins the conversion that `request` describes. The worker keeps `file` open.
-  void start(const nlohmann::json& request, const Descriptor& file);
+  /// Begins the conversion that `request` describes. The worker keeps `file` open. Returns
+  /// its response, which is untrusted.
+  worker::Response start(const nlohmann::json& request, const Descriptor& file);
   /// Returns the next chunk, which is untrusted, or nullopt at the end. Throws Error(kInvalidInput)
   /// if the file is invalid. A crash, a timeout or a lack of memory is an Error(kFailed), which a
   /// cluster retries on another node.

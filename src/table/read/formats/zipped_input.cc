@@ -1,7 +1,6 @@
 #include "table/read/formats/zipped_input.h"
 
 #include <algorithm>
-#include <filesystem>
 #include <functional>
 #include <memory>
 #include <utility>
@@ -11,9 +10,11 @@
 
 #include "base/error.h"
 #include "base/formats/zip_archive.h"
+#include "base/plain_text.h"
 #include "table/read/csv/text_input.h"
 #include "table/read/formats/file_format.h"
 #include "table/read/formats/table_worker.h"
+#include "table/read/lakehouse.h"
 
 namespace gradmill::table {
 namespace {
@@ -62,14 +63,17 @@ class ZipEntrySource final : public ChunkedSource {
 class WorksheetSource final : public ChunkedSource {
  public:
   WorksheetSource(const Descriptor& file, const std::string& name, const std::string& sheet)
-      : worker_(TableWorker::Library::kCalamine, name) {
-    worker_.start({{"op", "read_workbook"}, {"sheet", to_utf8(sheet)}}, file);
-  }
+      : worker_(TableWorker::Library::kCalamine, name),
+        hidden_sheets_(worker_.start({{"op", "read_workbook"}, {"sheet", to_utf8(sheet)}}, file)
+                           .text("hidden_sheets")) {}
+
+  [[nodiscard]] const std::string& hidden_sheets() const { return hidden_sheets_; }
 
  private:
   [[nodiscard]] std::string next_chunk() override { return worker_.next().value_or(""); }
 
   TableWorker worker_;
+  std::string hidden_sheets_;
 };
 
 void check_expansion(const formats::ZipReader& zip, const std::string& name, std::uint64_t limit) {
@@ -91,18 +95,20 @@ std::size_t only_table_entry(const formats::ZipReader& zip, const std::string& n
   std::vector<std::size_t> tables;
   for (std::size_t n = 0; n < zip.entries().size(); ++n) {
     const std::string& entry = zip.entries()[n].name;
-    const std::string file = to_lower_ascii(std::filesystem::path(entry).filename());
-    const bool is_data = has_table_extension(file) || file.ends_with(".txt") ||
-                         file.ends_with(".data") || file.ends_with(".dat");
-    if (zip.entries().size() == 1 || (is_data && !is_auxiliary_file(file))) {
+    refuse_lakehouse_files({&entry, 1});
+    if (zip.entries().size() == 1 || (!entry.ends_with('/') && may_be_table(kind_of_file(entry)))) {
       tables.push_back(n);
     }
   }
   if (tables.size() != 1) {
+    const auto quoted = [&](std::size_t n) {
+      return quoted_value(to_utf8(zip.entries()[tables[n]].name), 200);
+    };
     throw invalid_input(fmt::format(
-        "{}: is a zip archive with {} table files; extract it, or zip exactly one CSV file",
+        "{}: is a zip archive with {} table files{}; extract it, or zip exactly one CSV file",
         name,
-        tables.size()));
+        tables.size(),
+        tables.empty() ? "" : ", such as " + quoted(0) + " and " + quoted(1)));
   }
   return tables.front();
 }
@@ -127,7 +133,8 @@ ZippedInput open_zipped(ByteInput& archive, const std::string& sheet) {
     }
   }  // Closes the reader, which would share its file offset with the worker.
   auto source = std::make_unique<WorksheetSource>(file, name, sheet);
-  return {.bytes = ByteInput(std::move(source), name, bytes_max), .is_worksheet = true};
+  std::string hidden_sheets = source->hidden_sheets();
+  return {ByteInput(std::move(source), name, bytes_max), true, std::move(hidden_sheets)};
 }
 
 }  // namespace gradmill::table

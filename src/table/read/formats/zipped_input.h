@@ -9,7 +9,8 @@ namespace gradmill::table {
 
 struct ZippedInput {
   ByteInput bytes;
-  bool is_worksheet = false;  ///< If true, `bytes` is UTF-8 CSV with commas and decimal points.
+  bool is_worksheet = false;    ///< If true, `bytes` is UTF-8 CSV with commas and decimal points.
+  std::string hidden_sheets{};  ///< Lists those with data, if no sheet was named.
 };
 
 /// Opens the only table file of an archive, or a worksheet of a workbook. `sheet` may be empty if
