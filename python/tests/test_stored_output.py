@@ -25,6 +25,7 @@ def cluster():
         (place.directory / "parts/README.md").write_text("not a table")
         place.text("file put --recursive parts parts")
         place.text("train t.csv --members 2 --hidden 4 --epochs 2 --model m")
+        place.text("model promote m@1 --force")
         options = "--data parts --keep note --threshold b=0.1"
         place.text(f"{PREDICT} {options} --output expected.csv")
         yield place

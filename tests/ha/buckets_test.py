@@ -2,6 +2,7 @@
 
 import concurrent.futures
 import functools
+import gzip
 import http.client
 import http.server
 import json
@@ -87,7 +88,7 @@ class AnyService:
         self.assertEqual(self.local("train", table, *QUICK)["parameters_sha256"], expected)
         self.assertEqual(self.without_credentials("train", table, *QUICK, "--model", "orders")["parameters_sha256"], expected)
 
-        job = self.without_credentials("job", "submit", "predict", "--model", "orders", "--data", table,
+        job = self.without_credentials("job", "submit", "predict", "--model", "orders@1", "--data", table,
                                        "--output", self.lake.url("scores/1/"), "--no-wait")
         status = self.cluster.client("job", "follow", job["job_id"])
         self.assertEqual(status["output"], self.lake.url("scores/1/"))
@@ -143,7 +144,7 @@ class AnyService:
             self.assert_fails("no objects below it", "train", self.lake.url("nothing/"), at=at, code=6)
             self.assert_fails("no such object", "describe", self.lake.url("orders/none.csv"), at=at, code=6)
         self.assert_fails("denied access", "train", table, at="", code=5, AWS_SECRET_ACCESS_KEY="wrong")
-        self.assert_fails("already exists", "job", "submit", "predict", "--model", "orders", "--data", table,
+        self.assert_fails("already exists", "job", "submit", "predict", "--model", "orders@1", "--data", table,
                           "--output", self.lake.url("scores/old/"))
         self.assert_fails("already exists", "predict", "orders.safetensors", table, "--output", self.lake.url("scores/old/"))
         self.assertEqual([part.size for part in self.lake.objects("scores")], [4])
@@ -172,13 +173,31 @@ class OnMinIO(AnyService, BucketCase):
         self.assertEqual(self.cluster.client(*job)["parameters_sha256"], self.local(*job)["parameters_sha256"])
         self.assertLess(self.relayed_bytes(), 900 * 900 * 4, "no weights or updates were relayed")
 
+    def test_mixed_formats_lakehouse_tables_and_outputs_inside_the_input(self):
+        self.start(nodes=1)
+        rows = orders(60).to_pandas()
+        text, parquet = rows.to_csv(index=False).encode(), rows.to_parquet()
+        for name, content in {"scores/in/1.csv": text, "scores/in/1.csv.gz": gzip.compress(text), "scores/in/000002_0": parquet,
+                              "scores/in/old/0.csv": text, "delta/day=1/0.parquet": parquet, "delta/_delta_log/0.json": b"{}",
+                              "hudi/day=1/0.parquet": parquet, "hudi/.hoodie/hoodie.properties": b"a=b"}.items():
+            self.lake.put(name, content)
+        url = self.lake.url("scores/in/")
+        self.assertEqual(self.local("describe", url)["rows"], 120)
+        self.cluster.client("train", url, *QUICK, "--model", "m")
+        predict = ["job", "submit", "predict", "--model", "m@1", "--data", url, "--output"]
+        self.assert_fails("inside the input", *predict, url + "out/")
+        self.assert_fails(f"{url}old/", *predict, self.lake.url("scores/out/"), code=0)
+        for path in "delta", "delta/day=1/", "hudi/", "hudi/day=1":
+            for command in "describe", "train":
+                self.assert_fails("export its current rows", command, self.lake.url(path))
+
     def test_two_jobs_cannot_write_to_one_prefix(self):
         table = self.add_table(rows=200)
         self.start()
         self.cluster.client("train", table, *QUICK, "--model", "orders")
         for node in self.cluster.nodes:
             node.kill()
-        predict = ["job", "submit", "predict", "--model", "orders", "--data", table, "--no-wait", "--output"]
+        predict = ["job", "submit", "predict", "--model", "orders@1", "--data", table, "--no-wait", "--output"]
         first = self.cluster.client(*predict, self.lake.url("scores/1"))["job_id"]
         self.assert_fails(f"job '{first}' writes to", *predict, self.lake.url("scores/1/"))
         self.lake.put("scores/1/other.csv", b"x")
@@ -191,7 +210,7 @@ class OnMinIO(AnyService, BucketCase):
         self.start("--blobs", self.lake.url("store"))
         self.cluster.client("user", "add", "ada", "--role", "admin", stdin="a long password\n")
         self.cluster.client("train", table, *QUICK, "--model", "orders")
-        predict = ["job", "submit", "predict", "--model", "orders", "--data", table, "--output"]
+        predict = ["job", "submit", "predict", "--model", "orders@1", "--data", table, "--output"]
         self.cluster.client(*predict, self.lake.url("scores/1/"))
         self.assert_fails("--allow-read", "train", self.lake.url().rstrip("/") + "2/orders", code=5)
         self.assert_fails("--allow-write", *predict, self.lake.url("scores2/"), code=5)
@@ -225,7 +244,7 @@ class OnMinIO(AnyService, BucketCase):
         job = self.post("jobs:predict", {"data_id": table, "model": "orders", "output": self.lake.url("scores/a.csv")})[1]
         self.cluster.client("job", "follow", job["job_id"])
         self.assertEqual(self.lake.read("scores/a.csv", "csv").num_rows, 400)
-        self.cluster.client("job", "submit", "predict", "--model", "orders", "--data", "orders", "--output", self.lake.url("scores/b"))
+        self.cluster.client("job", "submit", "predict", "--model", "orders@1", "--data", "orders", "--output", self.lake.url("scores/b"))
         self.assertEqual(self.lake.read("scores/b", "csv"), self.lake.read("scores/a.csv", "csv"))
 
     def test_only_the_client_fetches_web_addresses(self):

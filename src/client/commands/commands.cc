@@ -42,6 +42,7 @@
 #include "client/commands/training_command.h"
 #include "client/commands/up_command.h"
 #include "client/commands/user_commands.h"
+#include "client/report/output_file.h"
 #include "client/request/command.h"
 #include "client/request/describe_request.h"
 #include "client/request/explain_request.h"
@@ -53,6 +54,7 @@
 #include "client/request/program_name.h"
 #include "client/request/train_request.h"
 #include "client/request/training_options.h"
+#include "protocol/output_place.h"
 
 namespace gradmill::client {
 namespace {
@@ -310,6 +312,31 @@ std::vector<std::string*> input_paths(Request& request) {
       request);
 }
 
+/// Compares the paths as the user wrote them, before local copies replace the remote ones.
+void check_output_places(const Request& request) {
+  const auto check = [](const std::string& output, const Words& inputs) {
+    for (const std::string& input : inputs) {
+      check_output_outside(output, input);
+    }
+  };
+  std::visit(Overload{[&](const TrainRequest& train) {
+                        Words inputs = train.tables;
+                        inputs.push_back(train.validation);
+                        check(train.output, inputs);
+                        check(train.timing, inputs);
+                        for (const std::string& input : inputs) {
+                          check_outside_directory(train.timing, input);
+                        }
+                      },
+                      [&](const PredictRequest& predict) {
+                        check(predict.output, predict.tables);
+                        check(predict.output, {predict.model});
+                      },
+                      [&](const EmbedRequest& embed) { check(embed.output, embed.paths); },
+                      [](const CommonRequest&) {}},
+             request);
+}
+
 }  // namespace
 
 std::optional<Request> parse_request(const Words& given, InvokedAs invoked_as) {
@@ -340,6 +367,7 @@ std::optional<Request> parse_request(const Words& given, InvokedAs invoked_as) {
 }
 
 int run(const Request& request, CoordinatorClient& link, const Console& console) {
+  check_output_places(request);
   Request staged = request;
   int code = program::kSucceeded;
   const auto execute = [&](const Console& labelled, const std::vector<FileRef>& inputs) {

@@ -104,6 +104,7 @@ Submission prepare_file_prediction(const PredictFileRequest& request,
           {model, request.batch_rows.value_or(0), request.labelled},
           cluster_resolvers(link, {}))) {
     reject_item_options(request.items, request.output, model);
+    console.warn(job->warnings);
     return prediction_submission(request, output, *std::move(job));
   }
   Submission submission;
@@ -213,7 +214,7 @@ int run(const PredictFileRequest& request, CoordinatorClient& link, const Consol
   // Pin one version for all rows, even if the alias moves in the meantime.
   const std::optional<std::string> earlier = earlier_version(request, link);
   const ServedModel model = earlier ? model_of_job(request.job, *earlier, link)
-                                    : resolve_served_model(link, request.model, console);
+                                    : resolve_served_model(link, request.model);
   if (request.rows.interval) {  // Reject an unsuitable model before the job runs.
     static_cast<void>(
         evaluation::PredictionIntervals(fetch_model(link, model.file), *request.rows.interval));
@@ -262,7 +263,7 @@ int run_embedding_job(const EmbedRequest& request,
   job.priority = request.priority;
   job.nodes = request.nodes;
   job.items = request.items;
-  const ServedModel model = resolve_served_model(link, request.model, console);
+  const ServedModel model = resolve_served_model(link, request.model);
   const Submission submission = prepare_prediction(
       job, {request.paths, request.stored_inputs}, model, /*embeds=*/true, link, console);
   submit(link, job.job, submission);

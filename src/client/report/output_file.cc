@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "blob/s3_buckets.h"
 #include "client/request/store_path.h"
+#include "protocol/output_place.h"
 #include "table/read/array_table.h"
 #include "table/read/read_table.h"
 
@@ -92,6 +93,20 @@ void check_distinct_file(const std::string& option,
   }
 }
 
+void check_outside_directory(const std::string& path, const std::string& input) {
+  std::error_code none;
+  if (!names_file(path) || is_remote_output(path) || !std::filesystem::is_directory(input, none)) {
+    return;
+  }
+  for (const std::string& file : {path, without_links(path)}) {
+    const std::filesystem::path parent = std::filesystem::absolute(file, none).parent_path();
+    if (is_within(std::filesystem::weakly_canonical(parent, none).native(),
+                  std::filesystem::canonical(input, none).native())) {
+      throw output_in_input_directory(path, input);
+    }
+  }
+}
+
 void check_not_input_file(const std::string& option,
                           const std::string& path,
                           const std::string& table) {
@@ -105,6 +120,7 @@ void check_not_input_file(const std::string& option,
       check_distinct_file(option, path, file + ".gz", "a compressed copy of an input file");
     }
   }
+  check_outside_directory(path, table);
 }
 
 }  // namespace gradmill::client

@@ -24,9 +24,12 @@ void check_distinct_file(const std::string& option,
                          const std::string& other,
                          const std::string& what);
 
+/// Throws Error(kInvalidInput) if `input` is a local directory, and the output `path` lies in it.
+void check_outside_directory(const std::string& path, const std::string& input);
+
 /// Throws Error(kInvalidInput) if the output `path` would overwrite part of the input `table`: the
 /// file itself, redirected stdin, a data file in the directory, an array's label file or a .gz
-/// copy.
+/// copy. Also throws like check_outside_directory().
 void check_not_input_file(const std::string& option,
                           const std::string& path,
                           const std::string& table);
