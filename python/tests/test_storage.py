@@ -53,7 +53,8 @@ def test_the_store_keeps_only_what_is_needed():
         assert spared["jobs"] == spared["versions"] == [], "the predictions are unfetched"
         cluster.text(f"file rm {name}@1")
         assert MARKER in backup("before")
-        assert cluster.json("gc")["jobs"] == ["copy"]
+        assert cluster.json("gc")["jobs"] == []
+        assert cluster.json("gc --discard-unfetched 0s")["jobs"] == ["copy"]
         assert MARKER not in backup("after")
         cluster.text("file get --recursive photos fetched")
         fetched = sorted(root.glob("fetched/*/*"))[1:]

@@ -203,7 +203,8 @@ TEST(NoCapacity, AFailedJobResumesAfterARestartUntilGarbageIsCollected) {
   cluster.restart_node(0);
   cluster.restart_coordinator();
   ASSERT_EQ(cluster.client({"job", "resume", "job"}).code, 0);
-  EXPECT_EQ(cluster.ask({"gc"}).at("released_jobs"), 1);
+  EXPECT_EQ(cluster.ask({"gc"}).at("released_jobs"), 0);
+  EXPECT_EQ(cluster.ask({"gc", "--discard-unfetched", "0s"}).at("released_jobs"), 1);
   EXPECT_EQ(cluster.ask({"job", "follow", "job"}).at("parameters_sha256"), kHashOfManyRounds);
   const Ended refused = cluster.client({"job", "resume", "other"});
   EXPECT_EQ(refused.code, 2);

@@ -103,13 +103,15 @@ TEST(JobVerbs, DeleteAndGcLeaveNothingOfAJobBehind) {
   }
   EXPECT_EQ(cluster.ask({"job", "delete", "one"}).at("deleted"), true);
   EXPECT_EQ(cluster.client({"job", "show", "one"}).code, 6);
-  const json would = cluster.ask({"gc", "--dry-run", "--keep-jobs", "1"});
+  EXPECT_EQ(cluster.ask({"gc", "--keep-jobs", "0"}).at("jobs"), json::array());
+  ASSERT_EQ(cluster.client({"model", "delete", "letters@2"}).code, 0);
+  const json would = cluster.ask({"gc", "--dry-run", "--keep-jobs", "0"});
   EXPECT_EQ(would.at("jobs"), json::array({"two"}));
   EXPECT_EQ(cluster.ask({"job", "list"}).size(), 2U);
-  const json done = cluster.ask({"gc", "--keep-jobs", "1"});
+  const json done = cluster.ask({"gc", "--keep-jobs", "0"});
   EXPECT_EQ(done.at("jobs"), json::array({"two"}));
   const std::vector<std::string> files = done.at("files");
-  EXPECT_EQ(files.size(), 1U) << "only its weights: the third job needs the data";
+  EXPECT_EQ(files.size(), 2U) << "only its weights and model: the third job needs the data";
   EXPECT_THAT(
       files, testing::UnorderedElementsAreArray(would.at("files").get<std::vector<std::string>>()));
   EXPECT_EQ(done.at("bytes"), would.at("bytes"));
@@ -134,6 +136,7 @@ TEST(JobVerbs, GcFollowsTheRetentionPolicy) {
   for (const char* const id : {"one", "two", "three"}) {
     ASSERT_EQ(cluster.train(with(short_job(), {"--id", id})).code, 0);
   }
+  ASSERT_EQ(cluster.client({"model", "delete", "letters", "--yes"}).code, 0);
   EXPECT_EQ(cluster.ask({"job", "list"}).size(), 3U) << "followers have a minute to hear";
   static_cast<void>(cluster.ask({"gc"}));
   const json list = cluster.ask({"job", "list"});

@@ -49,7 +49,7 @@ class Files(Case):
         for name, more in ("stored", {"output": "store:p.csv"}), ("first", {}), ("second", {}):
             self.finish(self.ok("POST jobs:predict", {**job, "job_id": name, **more})["job_id"])
         collected = self.client("gc", "--keep-jobs", "0")
-        self.assertEqual((collected["jobs"][1:], collected["unfetched_jobs"]), (["stored"], 2))
+        self.assertEqual((collected["jobs"], collected["unfetched_jobs"]), (["stored"], 2))
         self.refused(403, "gradmill job output", "POST jobs:predict", job)
         self.client("job", "output", "first")
         self.finish(self.ok("POST jobs:predict", {**job, "job_id": "third"})["job_id"])

@@ -32,6 +32,8 @@ int run(const CollectGarbageRequest& request, CoordinatorClient& link, const Con
     console.notify("garbage collection is incomplete",
                    garbage.problem.empty() ? "" : " (" + garbage.problem + ")",
                    "; run this command again");
+  } else if (!garbage.problem.empty()) {
+    console.notify(garbage.problem);
   }
   if (request.format == Format::kJson) {
     write_json(console.out, wire::to_json(garbage));

@@ -187,7 +187,8 @@ std::optional<Request> parse_collect_garbage(const Words& words) {
       .option("--discard-unfetched",
               "TIME",
               std::nullopt,
-              "delete the jobs whose results nobody has fetched for this long")
+              "delete the results that nobody has fetched for this long, and the saved work of "
+              "jobs that failed that long ago")
       .option("--keep-versions",
               "N",
               std::nullopt,
@@ -195,7 +196,8 @@ std::optional<Request> parse_collect_garbage(const Words& words) {
       .epilogue(
           "Finished jobs lose their copies of deleted files and model versions. A prediction job "
           "whose\n"
-          "output repeats parts of a deleted file is deleted.\n"
+          "output repeats parts of a deleted file is deleted once it has been fetched.\n"
+          "A run with a name, a tag, a note or a model version stays until you delete it.\n"
           "--keep-jobs and --keep-for replace the coordinator's retention policy for this run.\n"
           "They spare unfetched results for the coordinator's --keep-unfetched, by default 7 "
           "days.\n");

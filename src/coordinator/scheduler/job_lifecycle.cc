@@ -258,6 +258,7 @@ void submit_job(ClusterState& state, JobAdded submission) {
   StoredJob stored{
       submission.job, submission.definition, submission.options, submission.submitted_ms};
   stored.digest = submission.digest;
+  stored.is_named = submission.is_named;
   stored.durable.apply(submission.initial);
   JobEntry& job = add_job(state, std::move(stored));
   job.submit_ticket = job.last_ticket = state.outbox.save(std::move(submission));
@@ -427,15 +428,23 @@ void advance_jobs(ClusterState& state) {
   }
 }
 
+bool is_permanent(const ClusterState& state, const JobEntry& job) {
+  const SubmitOptions& options = job.options;
+  return job.is_named || !options.run.tags.empty() || !options.run.note.empty() ||
+         (state.options.has_version &&
+          state.options.has_version(options.model, job.id, job.ended_ms));
+}
+
 bool awaits_fetching(const ClusterState& state, const JobEntry& job, TimePoint now) {
   return has_ended(job.state) && job.has_unfetched_result() &&
          state.wall_ms(now) - job.ended_ms < state.options.keep_unfetched.count();
 }
 
 void remove_old_jobs(ClusterState& state) {
-  std::vector<const JobEntry*> jobs = state.jobs.surplus(
-      state.options.retention.jobs,
-      [&](const JobEntry& job) { return awaits_fetching(state, job, state.now); });
+  std::vector<const JobEntry*> jobs =
+      state.jobs.surplus(state.options.retention.jobs, [&](const JobEntry& job) {
+        return awaits_fetching(state, job, state.now) || is_permanent(state, job);
+      });
   std::erase_if(jobs, [&](const JobEntry* job) {
     const std::int64_t age_ms = state.wall_ms(state.now) - job->end_visible_ms;
     // The age is negative if the system clock has been set back.

@@ -29,6 +29,9 @@ void measure_progress(const ClusterState& state, const Run& run);
 /// Fires the kinds' timers, completes transitions, admits queued jobs and starts their runs.
 void advance_jobs(ClusterState& state);
 
+/// Returns whether a job never expires, because it has a name, a tag, a note or a model version.
+[[nodiscard]] bool is_permanent(const ClusterState& state, const JobEntry& job);
+
 /// Returns whether an ended job is kept so that its result can be fetched.
 [[nodiscard]] bool awaits_fetching(const ClusterState& state, const JobEntry& job, TimePoint now);
 

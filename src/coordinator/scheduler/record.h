@@ -67,6 +67,7 @@ struct JobAdded {
   std::shared_ptr<void> blob_pin{};  ///< Protects the inputs from garbage collection.
   std::int64_t submitted_ms = 0;     ///< Unix time; set by the scheduler.
   Digest digest{};                   ///< Of the specification as it was submitted.
+  bool is_named = false;             ///< See StoredJob.
 };
 
 /// A job made progress.
@@ -80,6 +81,7 @@ struct JobCommitted {
 struct ModelAdded {
   ModelVersion version;
   Blob file;
+  bool has_default_name = false;  ///< See SubmitOptions. Not stored.
 };
 
 /// A stored file that a job has written. Its chunks are already in the store.
@@ -114,6 +116,7 @@ struct ResultTaken {
 struct JobAnnotated {
   std::string job;
   RunInfo run;
+  bool is_named = false;  ///< See StoredJob.
 };
 
 /// A failed job is no longer resumable, and keeps only what any other ended job keeps.
@@ -204,7 +207,8 @@ struct StoredJob {
   NodeTallies tallies{};
   std::optional<QueryStatistics> statistics{};
   bool result_taken = false;
-  Digest digest{};  ///< See JobAdded.
+  Digest digest{};        ///< See JobAdded.
+  bool is_named = false;  ///< Whether a user has chosen the run's name.
 
   /// Returns whether the job has added a version to the file SubmitOptions::output.
   [[nodiscard]] bool has_written_output() const {

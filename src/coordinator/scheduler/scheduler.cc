@@ -150,6 +150,7 @@ Actions Scheduler::resume_failed(const std::string& id, SavedWork work, TimePoin
 void Scheduler::annotate(const JobAnnotated& record) {
   if (JobEntry* const job = state_->jobs.find(record.job)) {
     job->options.run = record.run;
+    job->is_named = record.is_named;
     ++job->revision;
   }
 }
@@ -354,6 +355,14 @@ bool Scheduler::is_removable(const Job& job) const {
   return state_->jobs.at(job.number).is_removable();
 }
 
+bool Scheduler::is_permanent(const Job& job) const {
+  return sched::is_permanent(*state_, state_->jobs.at(job.number));
+}
+
+bool Scheduler::has_unfetched_result(const Job& job) const {
+  return state_->jobs.at(job.number).has_unfetched_result();
+}
+
 std::size_t Scheduler::unfetched_jobs(TimePoint now) const {
   return static_cast<std::size_t>(std::ranges::count_if(state_->jobs.all(), [&](const auto& entry) {
     return awaits_fetching(*state_, *entry.second, now);
@@ -369,10 +378,11 @@ std::vector<std::string> Scheduler::expired_jobs(
     return age.count() == 0 || wall_ms(now) - job.ended_ms >= age.count();
   };
   const auto is_discarded = [&](const JobEntry& job) {
-    return discard_unfetched && job.has_unfetched_result() && has_age(job, *discard_unfetched);
+    return discard_unfetched && job.has_unfetched_result() && has_age(job, *discard_unfetched) &&
+           !is_permanent(job);
   };
   std::vector<const JobEntry*> jobs = state_->jobs.surplus(rule.jobs, [&](const JobEntry& job) {
-    return is_discarded(job) || awaits_fetching(*state_, job, now);
+    return is_discarded(job) || awaits_fetching(*state_, job, now) || is_permanent(job);
   });
   std::erase_if(jobs, [&](const JobEntry* job) { return !has_age(*job, rule.age); });
   for (const auto& [number, job] : state_->jobs.all()) {

@@ -128,10 +128,15 @@ class Scheduler {
   [[nodiscard]] std::vector<NodeExplanation> explain(const Job& job, TimePoint now) const;
   /// Returns whether the job and all its attempts have ended.
   [[nodiscard]] bool is_removable(const Job& job) const;
+  /// Returns whether only a user can delete the job: it has a name, a tag, a note or a model
+  /// version.
+  [[nodiscard]] bool is_permanent(const Job& job) const;
+  /// Returns whether the job has a result, possibly a partial one, that nobody has fetched.
+  [[nodiscard]] bool has_unfetched_result(const Job& job) const;
   /// Counts the ended jobs that are kept so that their results can be fetched.
   [[nodiscard]] std::size_t unfetched_jobs(TimePoint now) const;
   /// Returns the ended jobs that `rule` does not keep, oldest first. If `discard_unfetched` is set,
-  /// they include those whose results have been unfetched for that long.
+  /// they include those whose results have been unfetched for that long. None is permanent.
   [[nodiscard]] std::vector<std::string> expired_jobs(
       const Retention& rule,
       TimePoint now,

@@ -4,7 +4,9 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
+#include <string>
 
 #include "base/time.h"
 #include "protocol/job_priority.h"
@@ -34,6 +36,10 @@ struct SchedulerOptions {
   std::uint64_t epoch = 1;   ///< The leader's epoch, which is part of every attempt id.
   std::int64_t wall_ms = 0;  ///< The Unix time at TimePoint{}.
   std::uint64_t seed = 1;    ///< For backoff jitter.
+  /// Returns whether the version of `model` that a job registered when it ended still exists. Such
+  /// a job never expires. If empty, no job has a version.
+  std::function<bool(const std::string& model, const std::string& job, std::int64_t ended_ms)>
+      has_version{};
 };
 
 }  // namespace gradmill::coordinator

@@ -4,6 +4,9 @@
 #include <functional>
 #include <iterator>
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include "base/event_log.h"
 #include "protocol/model_name.h"
 #include "wire/garbage_convert.h"
@@ -21,12 +24,12 @@ struct Cleanup {
   wire::CollectGarbageResponse& response;
 
   void preview() const {
-    Deletions pending = {.jobs = response.jobs, .checkpoints = true};
+    Deletions pending = {.jobs = response.jobs, .checkpoints = response.released_jobs > 0};
     if (keep_versions > 0) {
       pending.models = coordinator.models().old_versions(keep_versions);
       pending.files = files.old_versions(keep_versions);
     }
-    std::ranges::copy(store.jobs_with_deleted_content(pending), std::back_inserter(response.jobs));
+    std::ranges::copy(obsolete_jobs(pending), std::back_inserter(response.jobs));
     pending.jobs = response.jobs;
     report(pending.models);
     report(pending.files);
@@ -51,6 +54,24 @@ struct Cleanup {
     }
   }
 
+  /// Returns the jobs whose output repeats deleted data, and reports those that must stay instead.
+  [[nodiscard]] std::vector<std::string> obsolete_jobs(const Deletions& pending) const {
+    std::vector<std::string> jobs;
+    std::vector<std::string> spared;
+    for (const std::string& job : store.jobs_with_deleted_content(pending)) {
+      (coordinator.removal().is_spared(job) ? spared : jobs).push_back(job);
+    }
+    if (!spared.empty() && !response.unfinished) {
+      constexpr std::size_t kNamesMax = 20;
+      response.__set_problem(fmt::format(
+          "jobs that repeat parts of deleted files are kept, because they are unfetched or have a "
+          "name, tag or note: {}{}; erase them with gradmill job delete",
+          fmt::join(std::span(spared).first(std::min(spared.size(), kNamesMax)), ", "),
+          spared.size() > kNamesMax ? " and others" : ""));
+    }
+    return jobs;
+  }
+
   void delete_file_versions() const {
     const std::vector<FileRef> old = files.old_versions(keep_versions);
     for (std::span<const FileRef> rest = old; !rest.empty();) {
@@ -65,7 +86,7 @@ struct Cleanup {
     if (keep_versions > 0) {
       attempt([&] { report(coordinator.models().delete_old_versions(keep_versions)); });
     }
-    for (const std::string& job : store.jobs_with_deleted_content({})) {
+    for (const std::string& job : obsolete_jobs({})) {
       attempt([&] {
         coordinator.removal().remove(job);
         response.jobs.push_back(job);

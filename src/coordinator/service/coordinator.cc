@@ -15,10 +15,16 @@ using Clock = std::chrono::steady_clock;
 // The memory for decoded validation rows of all jobs.
 constexpr std::uint64_t kValidationCacheBytes = std::uint64_t{128} << 20U;
 
-SchedulerOptions scheduler_options(const CoordinatorOptions& options, const StoredState& state) {
+SchedulerOptions scheduler_options(const CoordinatorOptions& options,
+                                   const StoredState& state,
+                                   const DurableRegistry& models) {
   SchedulerOptions all = options.scheduler;
   all.epoch = state.epoch;
   all.scheduling = state.scheduling;
+  all.has_version = [&models](
+                        const std::string& model, const std::string& job, std::int64_t ended_ms) {
+    return models.registry()->version_by(model, job, ended_ms).has_value();
+  };
   return all;
 }
 
@@ -44,7 +50,7 @@ Coordinator::Coordinator(const CoordinatorOptions& options,
               }),
       collector_(store),
       journal_(store, journal_hooks()),
-      scheduler_(scheduler_options(options, stored_),
+      scheduler_(scheduler_options(options, stored_, durable_registry_),
                  std::move(policy),
                  kind_factory(),
                  [this](Actions actions) { perform_all(std::move(actions)); }),

@@ -35,6 +35,13 @@ void JobRemoval::remove(const std::string& id, const std::string& call) {
   remove_jobs({&candidate, 1}, call);
 }
 
+bool JobRemoval::is_spared(const std::string& id) {
+  const std::unique_lock lock = scheduler_.lock();
+  const Job* const job = scheduler_->find(id);
+  return job != nullptr &&
+         (scheduler_->is_permanent(*job) || scheduler_->has_unfetched_result(*job));
+}
+
 wire::CollectGarbageResponse JobRemoval::collect_garbage(
     bool dry_run,
     const std::optional<Retention>& rule,
@@ -48,14 +55,16 @@ wire::CollectGarbageResponse JobRemoval::collect_garbage(
     expired = scheduler_->expired_jobs(
         rule.value_or(retention_), TimePoint::clock::now(), discard_unfetched);
     for (const Job* const job : scheduler_->jobs()) {
-      if (job->end.resumable && !std::ranges::contains(expired, job->id)) {
+      const std::chrono::milliseconds age(std::max<std::int64_t>(0, wall_now_ms() - job->ended_ms));
+      if (job->end.resumable && discard_unfetched && age >= *discard_unfetched &&
+          !std::ranges::contains(expired, job->id)) {
         resumable.push_back(job->id);
       }
     }
     if (!calls_.accepted_at(call)) {
       calls_.check_not_pending(call);
       for (const std::string& id : expired) {
-        candidates.push_back({id, scheduler_.job_at(id).number});
+        candidates.push_back({id, scheduler_.job_at(id).number, true});
       }
     }
   }
@@ -106,9 +115,10 @@ std::vector<std::string> JobRemoval::remove_jobs(std::span<const Candidate> jobs
   calls_.transact({call, wall_now_ms()}, Journal::IfBlocked::kOvertake, [&] {
     Journal::Transaction transaction;
     const std::unique_lock lock = scheduler_.lock();
-    for (const auto& [id, number] : jobs) {
+    for (const auto& [id, number, has_expired] : jobs) {
       const Job* const job = scheduler_->find(id);
-      if (job != nullptr && job->number == number && scheduler_->is_removable(*job)) {
+      if (job != nullptr && job->number == number && scheduler_->is_removable(*job) &&
+          !(has_expired && scheduler_->is_permanent(*job))) {
         scheduler_->release(id);  // It must not be resumed during the commit.
         removed.push_back(id);
         transaction.records.emplace_back(JobRemoved{id});

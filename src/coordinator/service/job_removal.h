@@ -38,9 +38,11 @@ class JobRemoval {
   /// Deletes a job; its blobs are collected in the background. Throws Error(kNotFound), or
   /// Error(kInvalidInput) if the job has not finished.
   void remove(const std::string& job, const std::string& call = {});
+  /// Returns whether `gc` must leave a job alone: it is permanent, or has an unfetched result.
+  [[nodiscard]] bool is_spared(const std::string& job);
   /// Deletes the jobs that `rule` (by default the coordinator's own) does not retain, those whose
-  /// results have been unfetched for `discard_unfetched`, the saved work of the other failed jobs,
-  /// and then all unreferenced blobs. If only part of that succeeds,
+  /// results have been unfetched for `discard_unfetched`, the saved work of the other jobs that
+  /// failed that long ago, and then all unreferenced blobs. If only part of that succeeds,
   /// the response is marked as unfinished. A retried `call` deletes no further jobs, because they
   /// may have finished since the first attempt.
   /// A dry run lists only the jobs.
@@ -55,6 +57,7 @@ class JobRemoval {
   struct Candidate {
     std::string id;
     JobNumber number = 0;
+    bool has_expired = false;  ///< Then it stays if a user has named it meanwhile.
   };
 
   /// Deletes the candidates that still exist in one transaction, and returns their ids.

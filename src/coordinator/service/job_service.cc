@@ -8,6 +8,7 @@
 
 #include "base/buckets.h"
 #include "base/error.h"
+#include "base/utc_time.h"
 #include "coordinator/service/model_report.h"
 #include "coordinator/service/statistics_report.h"
 #include "coordinator/service/status_report.h"
@@ -62,7 +63,8 @@ void check_resumable(const Job& job) {
         job.id,
         job.end.is_deterministic()
             ? "it would fail in the same way; change its data or options, and submit a new job"
-            : "its saved work is gone, as after gradmill gc or an upgrade; submit it again with a "
+            : "its saved work is gone, as after gradmill gc --discard-unfetched or an upgrade; "
+              "submit it again with a "
               "new id"));
   }
 }
@@ -124,7 +126,7 @@ wire::JobStatus JobService::status_of(const Job& job,
   status.notice = notice_of(job, activity);
   if (const std::string version = models_.registered(job); !version.empty()) {
     status.__set_registered(version);
-    status.champion = models_.champion_of(job.options.model);
+    status.champion = models_.champion_of(version.substr(0, version.rfind('@')));
   }
   return status;
 }
@@ -175,7 +177,8 @@ wire::RunInfo JobService::annotate(const wire::AnnotateJobRequest& request,
   }
   calls_.transact({call, wall_now_ms()}, Journal::IfBlocked::kRefuse, [&] {
     const std::unique_lock lock = scheduler_.lock();
-    JobAnnotated record = {id, scheduler_.job_at(id).options.run};
+    const Job& job = scheduler_.job_at(id);
+    JobAnnotated record = {id, job.options.run, job.is_named || request.__isset.name};
     RunInfo& run = record.run;
     run.name = request.__isset.name ? request.name : run.name;
     run.tags = request.__isset.tags ? request.tags : run.tags;

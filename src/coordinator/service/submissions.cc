@@ -13,9 +13,11 @@
 #include "model/evaluation/trained_model.h"
 #include "pipeline/predict/stored_output.h"
 #include "pipeline/preparer.h"
+#include "pipeline/read/item_set.h"
 #include "protocol/model_name.h"
 #include "protocol/node_status.h"
 #include "protocol/not_durable.h"
+#include "protocol/output_place.h"
 #include "protocol/specification_check.h"
 
 namespace gradmill::coordinator {
@@ -60,6 +62,14 @@ void check_output_support(const StoredOutput& output,
     }
   } catch (const Error& error) {
     throw with_context("the coordinator cannot write the output", error);
+  }
+}
+
+/// Several table files can only have come from a directory, unlike images or arrays with labels.
+void check_stored_output_place(const std::string& output, const std::vector<FileRef>& inputs) {
+  if (!output.empty() && !is_s3_url(output)) {
+    check_output_outside(
+        output, inputs, std::ranges::all_of(inputs, pipeline::is_text_table_name, &FileRef::name));
   }
 }
 
@@ -230,10 +240,13 @@ std::vector<Digest> Submissions::submit(const std::string& id,
     JobAdded submission = admit(id, shared);
     check_inputs_and_output(specification, options.output);
     submission.options = options;
+    submission.is_named = !options.run.name.empty();
+    std::vector<FileRef> inputs = options.inputs;
     if (options.more_inputs) {
-      submission.options.more_input_count =
-          parse_input_list(*blobs_.get(*options.more_inputs).bytes).size();
+      inputs.append_range(parse_input_list(*blobs_.get(*options.more_inputs).bytes));
+      submission.options.more_input_count = inputs.size() - options.inputs.size();
     }
+    check_stored_output_place(options.output.name, inputs);
     submission.blob_pin = std::move(pin);
     lock = scheduler_.lock_running();
     if (!submitted()) {
@@ -273,6 +286,9 @@ void Submissions::check_inputs_and_output(const JobSpecification& specification,
                 "the job's source does not match its output");
   if (!written.empty()) {
     buckets_.check_write(written);
+    for (const std::string& url : use.read) {
+      check_output_outside(written, url);
+    }
     check_empty_prefix(buckets_, written);
   }
   if (plan != nullptr) {

@@ -23,7 +23,8 @@ struct JobProgress {
   std::optional<QueryStatistics> statistics;
   bool result_taken = false;
   FileRef saved_as{};  ///< The version of StateChanged::file; its number is 0 if there is none.
-  std::optional<RunInfo> run{};  ///< If it has changed since the submission.
+  std::optional<RunInfo> run{};    ///< If it has changed since the submission.
+  std::optional<bool> is_named{};  ///< Unknown for the jobs of version 0.4.
 };
 
 /// The JSON format of T, which must be one of the types that sql/schema.h lists.

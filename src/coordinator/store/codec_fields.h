@@ -157,6 +157,7 @@ void visit_fields(MaybeConst<JobAdded> auto& job, const auto& field) {
   field("priority", job.options.priority.level);
   field("weight", job.options.priority.weight);
   field("model", job.options.model);
+  field("has_default_name", job.options.has_default_name);
   field("inputs", job.options.inputs);
   field("more_inputs", job.options.more_inputs);
   field("more_input_count", job.options.more_input_count);
@@ -245,6 +246,7 @@ void visit_fields(MaybeConst<JobProgress> auto& progress, const auto& field) {
   field("result_taken", progress.result_taken);
   field("saved_as", progress.saved_as);
   field("run", progress.run);
+  field("is_named", progress.is_named);
 }
 
 }  // namespace storage

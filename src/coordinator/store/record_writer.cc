@@ -148,7 +148,10 @@ class RecordWriter {
     job.progress.result_taken = true;
   }
 
-  static void update(JobUpdate& job, const JobAnnotated& record) { job.progress.run = record.run; }
+  static void update(JobUpdate& job, const JobAnnotated& record) {
+    job.progress.run = record.run;
+    job.progress.is_named = record.is_named;
+  }
 
   static void update(JobUpdate& job, const JobLogged& record) {
     job.events[static_cast<std::int64_t>(record.event.sequence)] = serialize(record.event);
@@ -192,6 +195,7 @@ class RecordWriter {
     schema::kJobs.put(sql_, {record.job, last + 1, serialize(record)});
     add_input_references(record);
     jobs_[record.job] = {};
+    jobs_[record.job].progress.is_named = record.is_named;
   }
 
   void apply(const JobRemoved& record) {

@@ -37,6 +37,20 @@ SavedWork read_work_rows(SqlConnection& sql, const std::string& job) {
   return work;
 }
 
+/// Returns whether a run's name has a form that the coordinator chooses: its ID, or MODEL-N.
+bool has_generated_name(const StoredJob& job) {
+  const std::string& name = job.options.run.name;
+  if (name.empty() || name == job.id) {
+    return true;
+  }
+  const PredictionPlan* const plan = job.definition.specification->prediction();
+  const std::string model = plan != nullptr             ? "predict-" + plan->model.model
+                            : job.options.model.empty() ? "fit"
+                                                        : job.options.model;
+  return job.id.starts_with("job-") && name.starts_with(model + '-') &&
+         parse_integer<std::uint32_t>(std::string_view(name).substr(model.size() + 1));
+}
+
 class StateLoader {
  public:
   explicit StateLoader(const Backend& backend) : backend_(backend) {}
@@ -145,6 +159,7 @@ class StateLoader {
     if (progress.run) {
       job.options.run = *progress.run;
     }
+    job.is_named = progress.is_named ? *progress.is_named : !has_generated_name(job);
     if (has_ended(job.state)) {
       return job;
     }

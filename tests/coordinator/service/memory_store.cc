@@ -131,6 +131,7 @@ void MemoryStore::keep(const JobAdded& record) {
   }
   jobs_.push_back({record.job, record.definition, record.options, record.submitted_ms});
   jobs_.back().digest = record.digest;
+  jobs_.back().is_named = record.is_named;
   keep(JobCommitted{record.job, record.initial});
 }
 
@@ -166,6 +167,7 @@ void MemoryStore::keep(const StateChanged& record) {
 void MemoryStore::keep(const JobAnnotated& record) {
   if (StoredJob* const job = find(record.job)) {
     job->options.run = record.run;
+    job->is_named = record.is_named;
   }
 }
 

@@ -91,6 +91,32 @@ TEST(JobRetention, DoesNotCountUnfetchedResults) {
   EXPECT_THAT(scheduler.expired_jobs({.jobs = 9}, TimePoint{}, 1h), ElementsAre("wanted"));
 }
 
+TEST(JobRetention, NeitherCountsNorRemovesPermanentRuns) {
+  std::vector<StoredJob> jobs;
+  for (const char* const id : {"named", "tagged", "noted", "model", "later", "old", "new"}) {
+    jobs.push_back(stored_job(id, JobState::kSucceeded, kBefore + std::ssize(jobs)));
+  }
+  jobs[0].is_named = true;
+  jobs[1].options.run.tags = {"audit"};
+  jobs[2].options.run.note = "approved";
+  bool is_registered = true;
+  Scheduler scheduler({.retention = {.jobs = 1},
+                       .wall_ms = 2 * kBefore,
+                       .has_version = [&](const auto&,
+                                          const std::string& job,
+                                          auto) { return job == "model" && is_registered; }},
+                      make_policy("random", 1),
+                      KindFactory());
+  static_cast<void>(scheduler.restore(jobs, {}, TimePoint{}));
+  scheduler.annotate({"later", {.name = "baseline"}, true});
+  static_cast<void>(scheduler.tick(TimePoint{} + 1s));
+  EXPECT_THAT(retained_ids(scheduler),
+              ElementsAre("named", "tagged", "noted", "model", "later", "new"));
+  is_registered = false;
+  EXPECT_THAT(scheduler.expired_jobs({.jobs = 0, .age = 1h}, TimePoint{}),
+              ElementsAre("model", "new"));
+}
+
 TEST(JobRetention, OrdersRestoredJobsByTheirEnd) {
   Scheduler scheduler({.retention = {.jobs = 2}, .wall_ms = kBefore + kHourMs},
                       make_policy("random", 1),
