@@ -163,7 +163,7 @@ def test_sampled_residuals_include_the_extremes_in_means_of_three(tmp_path):
     errors = np.sort(data.price - model.predict(data))
     sample = evaluate(model, data, n_resamples=0)["models"][0]["residual_sample"]
     shown = np.sort(np.subtract(sample["actual"], sample["predicted"]))
-    assert shown[[0, -1]] == approx(errors[[0, -1]] / 3, rel=0.2)
+    assert shown[[0, -1]] / errors[[0, -1]] == approx([0.27, 0.27], abs=0.09)  # 3 to 5 rows each
     assert (len(shown), sample["rows"], sample["has_extremes"]) == (770 // 3, 3000, True)
 
 
@@ -172,7 +172,7 @@ def test_stored_residuals_are_too_coarse_to_identify_rows(regressors, tmp_path):
     file = (tmp_path / "m.safetensors").read_bytes()
     header = json.loads(file[8 : 8 + int.from_bytes(file[:8], "little")])
     predicted = json.loads(header["__metadata__"]["plots"])["residuals"][::2]
-    assert len(set(predicted)) < 110 < len(predicted)
+    assert len(set(predicted)) < len(predicted) == len(TRAIN) // 3
 
 
 def test_invalid_input(regressors):

@@ -62,7 +62,7 @@ TEST(OtherFormats, VerifiesTheWeightsOfAFileWithoutAChecksum) {
 TEST(OtherFormats, RejectsAnUnknownFormatVersion) {
   EXPECT_EQ(with_metadata(float_model(), {{"format", "pt"}}, {"relu"}).problem,
             float_model().problem);
-  for (const std::string format : {"gradmill 8", "gradmill 10"}) {
+  for (const std::string format : {"gradmill 9", "gradmill 10"}) {
     EXPECT_THAT(metadata_error(float_model(), {{"format", format}}),
                 HasSubstr(format + "', which this release cannot read"));
   }
