@@ -7,11 +7,13 @@
 #include <string>
 #include <string_view>
 
+#include "table/cell_text.h"
 #include "table/number_index.h"
 
 namespace gradmill::model {
 
-/// Looks up a label by its text, or else by its number. Immutable and thread-safe.
+/// Looks up a label by its text, or else by its escaped text in a CSV file or by its number.
+/// Immutable and thread-safe.
 class LabelIndex {
  public:
   /// `labels` are a model's classes, and must outlive the index.
@@ -23,7 +25,10 @@ class LabelIndex {
 
   /// Returns the class index of `label`, or nullopt if it is unknown.
   [[nodiscard]] std::optional<std::size_t> find(const std::string& label) const {
-    const auto found = by_text_.find(label);
+    auto found = by_text_.find(label);
+    if (found == by_text_.end()) {
+      found = by_text_.find(table::unescape_formula(label));
+    }
     return found == by_text_.end() ? by_number_.find(label) : found->second;
   }
 

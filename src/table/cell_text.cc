@@ -12,7 +12,6 @@
 #include "base/formats/number_field.h"
 #include "base/formats/text.h"
 #include "base/number.h"
-#include "base/plain_text.h"
 #include "table/read/csv/text_input.h"
 
 namespace gradmill::table {
@@ -153,6 +152,18 @@ std::optional<double> parse_ambiguous_number(std::string_view field, char decima
   return (is_negative ? -digits : digits) / (field[sign] == decimal ? 1000.0 : 1.0);
 }
 
+/// Returns whether a spreadsheet could evaluate `text`. Some skip leading white space, and some
+/// accept the full-width signs.
+bool is_formula(std::string_view text) {
+  text.remove_prefix(std::min(text.find_first_not_of(" \t\r\n"), text.size()));
+  static constexpr auto kSigns =
+      std::to_array<std::string_view>({"=", "+", "-", "@", "\uFF1D", "\uFF0B", "\uFF0D", "\uFF20"});
+  const auto precedes_text = [&](std::string_view sign) {
+    return text.size() > sign.size() && text.starts_with(sign);
+  };
+  return std::ranges::any_of(kSigns, precedes_text) && !is_numeric_field(text);
+}
+
 }  // namespace
 
 std::string_view magnitude_exponent(std::string_view suffix) {
@@ -286,15 +297,16 @@ std::string folded_spelling(std::string_view text) {
                                         : to_lower_ascii(std::string(text));
 }
 
-std::string escape_for_spreadsheet(std::string_view text) {
-  const std::string line = plain_line(text);
-  // Labels such as "++" or "-5 to 0" are harmless, and escaping them would break comparisons.
-  const bool can_run = line.starts_with('=') || line.find_first_of("(|!") != std::string::npos;
-  const bool is_formula = line.size() > 1 && line.find_first_of("=+-@") == 0 && can_run;
-  return is_formula ? '\'' + line : line;
+std::string csv_field(const std::string& text, char delimiter) {
+  return is_formula(text) ? exact_csv_field('\'' + text, delimiter)
+                          : exact_csv_field(text, delimiter);
 }
 
-std::string csv_field(const std::string& text, char delimiter) {
+std::string_view unescape_formula(std::string_view text) {
+  return text.starts_with('\'') && is_formula(text.substr(1)) ? text.substr(1) : text;
+}
+
+std::string exact_csv_field(const std::string& text, char delimiter) {
   if (text.find_first_of(std::string{delimiter, '"', '\r', '\n'}) == std::string::npos) {
     return text;
   }

@@ -48,12 +48,15 @@ void apply_na_values(Column& column, const TextFormat& format);
 /// false.
 [[nodiscard]] std::string folded_spelling(std::string_view text);
 
-/// Sanitises an untrusted label or name to prevent CSV injection. The result is a single line
-/// without control characters, prefixed with an apostrophe if a spreadsheet could run it as a
-/// formula.
-[[nodiscard]] std::string escape_for_spreadsheet(std::string_view text);
-
-/// Quotes `text` as RFC 4180 requires, if it contains the delimiter, a quote or a line break.
+/// Returns `text` as a field of a CSV file that a user receives. Text that a spreadsheet would take
+/// for a formula gets a leading apostrophe; numbers such as -1.5, and a sign alone, do not.
 [[nodiscard]] std::string csv_field(const std::string& text, char delimiter = ',');
+
+/// Returns `text` without its leading apostrophe if csv_field() may have added that.
+[[nodiscard]] std::string_view unescape_formula(std::string_view text);
+
+/// Quotes `text` as RFC 4180 requires, if it contains the delimiter, a quote or a line break. Only
+/// for CSV that gradmill itself parses, such as the rows that become a Parquet file.
+[[nodiscard]] std::string exact_csv_field(const std::string& text, char delimiter = ',');
 
 }  // namespace gradmill::table

@@ -145,8 +145,12 @@ std::string PredictionWriter::escaped(const std::string& text) const {
   if (is(OutputFormat::kText)) {
     return plain_value(text);
   }
-  return table::csv_field(is(OutputFormat::kParquet) ? text : table::escape_for_spreadsheet(text),
-                          delimiter_.front());
+  return csv_field(is(OutputFormat::kParquet) ? text : plain_line(text));
+}
+
+std::string PredictionWriter::csv_field(const std::string& text) const {
+  return is(OutputFormat::kParquet) ? table::exact_csv_field(text)
+                                    : table::csv_field(text, delimiter_.front());
 }
 
 void PredictionWriter::start() {
@@ -268,7 +272,7 @@ void PredictionWriter::add_line(const Row& row, std::size_t rank) {
 
 void PredictionWriter::add_input_fields(const table::Fields& fields) {
   for (const std::string& text : fields) {
-    buffer_.append(table::csv_field(table::to_utf8(text), delimiter_.front())).append(delimiter_);
+    buffer_.append(csv_field(table::to_utf8(text))).append(delimiter_);
   }
 }
 
@@ -295,7 +299,7 @@ std::string PredictionWriter::field(const OutputColumn& column,
     std::string text = number_text(value);
     if (decimal_ != '.') {
       std::ranges::replace(text, '.', decimal_);
-      text = table::csv_field(text, delimiter_.front());
+      text = csv_field(text);
     }
     return text;
   };
@@ -304,7 +308,7 @@ std::string PredictionWriter::field(const OutputColumn& column,
       return escaped(row.name);
     case Kind::kInput: {
       const std::string text = options_.details.field(formatted_rows_, k);
-      return is(OutputFormat::kText) ? escaped(text.empty() ? "NA" : text) : table::csv_field(text);
+      return is(OutputFormat::kText) ? escaped(text.empty() ? "NA" : text) : csv_field(text);
     }
     case Kind::kError:
       return escaped(plain_line(row.error));

@@ -52,6 +52,7 @@ class PredictionWriter {
     return is(OutputFormat::kText) && options_.is_for_terminal;
   }
   [[nodiscard]] std::string escaped(const std::string& text) const;
+  [[nodiscard]] std::string csv_field(const std::string& text) const;
   void start();
   void start_table();
   void add_rows(const PredictionsView& predictions, std::span<const std::string> row_names);
