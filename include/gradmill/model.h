@@ -146,7 +146,7 @@ class Model {
                                        const RunOptions& options = {}) const;
 
   /// Computes metrics on the labelled rows of a table that includes the target columns. Throws if
-  /// over a quarter of the rows are unusable.
+  /// a row is unusable; gradmill::evaluate() reports such rows and measures the others.
   [[nodiscard]] std::map<std::string, double> evaluate(Dataset data,
                                                        const RunOptions& options = {}) const;
 

@@ -168,7 +168,7 @@ def test_every_format_and_interface_predicts_alike(cluster, table, source):
     assert any(row != expected[0] for row in expected)
     for form in FORMATS:
         assert outputs_of(cluster.json(f"predict m.safetensors t.{form}")) == expected, form
-    request = {"model": name, "rows": table.records("jsonl")}
+    request = {"model": f"{name}@1", "rows": table.records("jsonl")}
     assert outputs_of(cluster.http("/api/v1/predictions", request)) == expected
 
     def matrix(labels):
@@ -271,7 +271,7 @@ def test_a_few_widely_spaced_integers_can_be_a_quantity(cluster):
 
 @pytest.mark.parametrize(
     ("trained", "given"),
-    [("{}", "50%"), ("{}%", "50"), ("${}", "€50"), ("{},000 kg", "900,5 kg")],
+    [("{}", "50%"), ("{}%", "50"), ("${}", "€50"), ("{} kg", "50,125 kg")],
 )
 def test_another_notation_is_not_accepted_silently(cluster, trained, given):
     sizes = range(1, 73, 2)
@@ -299,7 +299,7 @@ def test_one_row_has_the_decimal_separators_of_training(cluster):
     cluster.text(f"train t.csv {QUICK} --output m.safetensors")
     for given, meant in [("2.125;1,5", "2.125,1.5"), ("2.25;1,125", "2.25,1.125")]:
         expected = predict_text(cluster, f"a,b\n{meant}\n")[0]
-        assert predict_text(cluster, f"a;b\n{given}\n") == (expected, ["ambiguous_decimal"])
+        assert predict_text(cluster, f"a;b\n{given}\n") == (expected, [])
 
 
 @pytest.mark.parametrize("notation", ["{}%", "0.{}"])
@@ -311,7 +311,7 @@ def test_a_percentage_is_a_fraction_with_and_without_an_encoder(cluster, notatio
     expected = predict_text(cluster, "0.12,1\n")[0]
     assert predict_text(cluster, "12%,1\n") == (expected, [])
     assert cluster.json(f"predict {name} new.csv")["predictions"][0]["value"] == expected
-    served = cluster.http("/api/v1/predictions", {"model": name, "rows": [["12%", 1], [0.12, 1]]})
+    served = cluster.http("/api/v1/predictions", {"model": f"{name}@1", "rows": [["12%", 1], [0.12, 1]]})
     assert served["predictions"][0] == served["predictions"][1]
 
 

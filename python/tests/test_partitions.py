@@ -106,7 +106,7 @@ def test_a_date_format_allows_partitions_without_dates(cluster):
     frame.to_csv(cluster.directory / "days.csv", index=False, date_format="%m/%d/%Y")
     cluster.text("file put days.csv days.csv")
     cluster.json(f"{TRAIN} days.csv --model days")
-    options = "--model days --data store:days.csv --date-format %m/%d/%Y --output store:d.csv"
+    options = "--model days@1 --data store:days.csv --date-format %m/%d/%Y --output store:d.csv"
     assert cluster.json(f"job submit predict {options}")["rows"] == ROWS
 
 
@@ -115,8 +115,11 @@ def test_prediction_never_reads_points_in_two_ways(cluster):
     (cluster.directory / "points.csv").write_text("x;note;region;a;b\n" + "".join(rows))
     cluster.text("file put points.csv points.csv")
     command = f"{PREDICT} --data store:points.csv --output store:points-out.csv"
-    assert "in column 'x', some rows imply" in cluster.text(command, code=2).stderr
-    cluster.text(f"{command} --decimal .")
+    cluster.text(command)
+    cluster.text("file get points-out.csv points-out.csv")
+    cluster.text(f"{PREDICT} --data points.csv --decimal . --output fractions.csv")
+    found, expected = (cluster.directory / name for name in ("points-out.csv", "fractions.csv"))
+    assert found.read_bytes() == expected.read_bytes()
 
 
 def test_nodes_write_the_same_intervals_as_the_client(cluster):
@@ -125,7 +128,7 @@ def test_nodes_write_the_same_intervals_as_the_client(cluster):
     frame.to_csv(cluster.directory / "noisy.csv", index=False)
     cluster.text("file put noisy.csv noisy.csv")
     cluster.text("train store:noisy.csv --preset fast --model noisy")
-    command = "job submit predict --model noisy --interval 0.9"
+    command = "job submit predict --model noisy@1 --interval 0.9"
     cluster.text(f"{command} --data noisy.csv --output direct.csv")
     cluster.text(f"{command} --data store:noisy.csv --output store:bounds.csv")
     cluster.text("file get bounds.csv bounds.csv")

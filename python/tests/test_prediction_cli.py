@@ -14,7 +14,7 @@ IDS = ["007", "9223372036854775801", "9223372036854775802", "1.50", "NA", 'a,"b"
 ROUTES = [
     "predict {}.safetensors {}",
     "predict {}@1 {}",
-    "job submit predict --batch-size 2 --model {} --data {}",
+    "job submit predict --batch-size 2 --model {}@1 --data {}",
 ]
 
 
@@ -112,7 +112,7 @@ def test_formats_and_stored_jobs_agree(orders):
     row = orders.table(direct)[1]
     numbers = [float(row[name]) for name in ("cost", "lower", "upper")]
     assert numbers[1] < numbers[0] < numbers[2]
-    orders.command("job submit predict --model cost --data bad.csv --id stored")
+    orders.command("job submit predict --model cost@1 --data bad.csv --id stored")
     for line in direct, "job output stored --interval 0.8":
         text = orders.command(line).stdout.splitlines()
         assert text[0] == "order_id value lower upper"

@@ -141,10 +141,10 @@ def test_a_boolean_frame_and_its_matrix_predict_the_same(frame, labels):
 
 
 def test_untyped_nulls_are_missing_values(frame, model):
-    nulls = pl.DataFrame({name: [None] for name in frame})
-    assert_array_equal(
-        model.predict_proba(nulls), model.predict_proba(np.full(nulls.shape, np.nan))
-    )
+    first, *others = frame
+    nulls = pl.DataFrame({first: [1.0]} | {name: [None] for name in others})
+    nans = pd.DataFrame({first: [1.0]} | {name: [np.nan] for name in others})
+    assert_array_equal(model.predict_proba(nulls), model.predict_proba(nans))
 
 
 def test_timestamps_need_not_have_the_training_format(frame, labels):

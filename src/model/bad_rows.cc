@@ -11,87 +11,98 @@
 
 #include "base/error.h"
 #include "base/formats/text.h"
+#include "table/cell_text.h"
 #include "table/date_text.h"
+#include "table/read/csv/decimal_separator.h"
 
 namespace gradmill::model {
 namespace {
 
-/// Adds an error for each row whose cell can be neither encoded nor imputed, unless it has one.
-void add_cell_errors(const table::Column& column,
-                     const table::NumericInput& input,
-                     std::map<std::uint32_t, std::string>& errors) {
-  const bool is_date = !input.date_format.empty();
-  const auto is_invalid = [&](table::Cell cell) {
-    return cell.is_number()
-               ? is_date && !table::parse_date_or_iso(column.format_cell(cell), input.date_format)
-               : is_unparsable_text(cell, column, input);
-  };
-  const table::Cells others = column.cells.without_numbers();
-  const table::Cells& suspects = is_date ? column.cells : others;
-  const auto invalid = std::count_if(suspects.begin(), suspects.end(), is_invalid);
-  const bool rejects_invalid =
-      invalid > 0 && !has_few_invalid_cells(static_cast<std::size_t>(invalid), column);
-  const std::string expected = is_date ? "dates in the format " + input.date_format : "numbers";
-  for (std::uint32_t row = 0; row < column.cells.size(); ++row) {
-    const table::Cell cell = column.cells[row];
-    const bool is_too_large = cell.is_number() && !input.can_encode(cell.number());
-    if (is_too_large || (!cell.is_number() && !input.median) ||
-        (rejects_invalid && is_invalid(cell))) {
-      errors.try_emplace(
-          row,
-          fmt::format("column {} has {}; the model expects {}{}",
-                      formats::in_quotes(column.name),
-                      cell.is_missing() ? "no value" : formats::in_quotes(column.format_cell(cell)),
-                      expected,
-                      is_too_large ? " up to 3.4e38" : ""));
-    }
+constexpr const char* kEmptyRowError = "the row has no value in any column that the model uses";
+
+/// Returns whether `input` can encode or impute `cell`. A number in a date column is a timestamp.
+[[gnu::always_inline]] inline bool is_usable_cell(table::Cell cell,
+                                                  const table::TextPool& texts,
+                                                  const table::NumericInput& input) {
+  if (cell.is_number()) [[likely]] {
+    return input.can_encode(cell.number());
   }
+  return cell.is_missing() ? input.median.has_value()
+                           : !input.date_format.empty() &&
+                                 table::parse_date_or_iso(texts[cell.text()], input.date_format);
+}
+
+/// Describes the values that the column `name` takes, for a user who gave the unusable `text`.
+std::string expected_values(const std::string& text,
+                            const std::string& name,
+                            const table::NumericInput& input,
+                            const table::Header& header) {
+  if (!input.date_format.empty()) {
+    return "dates in the format " + input.date_format;
+  }
+  const auto unit = header.units.find(name);
+  const std::string symbol = unit == header.units.end() ? "" : unit->second.symbol;
+  const std::optional<table::Quantity> quantity = table::split_quantity(text);
+  const bool has_unit = quantity && table::is_same_unit(quantity->symbol, symbol);
+  if (symbol == "%") {
+    return "percentages such as 12% or 0.12";
+  }
+  if (table::is_ambiguous(has_unit ? quantity->number : text) && !text.contains('%')) {
+    return "numbers, and this decimal separator is ambiguous; give --decimal, or write the number "
+           "without a thousands separator or with a fourth decimal place";
+  }
+  if (!symbol.empty() && symbol != table::kMagnitudeUnit) {
+    return "numbers in " + formats::in_quotes(symbol);
+  }
+  return text.contains('%') ? "numbers without a percent sign" : "numbers";
+}
+
+/// Returns the error for a cell that is not is_usable_cell().
+std::string cell_error(table::Cell cell,
+                       const table::TextPool& texts,
+                       const table::EncodedColumn& known,
+                       const table::Header& header) {
+  const std::string text = texts.format_cell(cell);
+  return fmt::format(
+      "column {} has {}; the model expects {}",
+      formats::in_quotes(known.name),
+      cell.is_missing() ? "no value" : formats::in_quotes(text),
+      cell.is_number()
+          ? "numbers up to 3.4e38"
+          : expected_values(text, known.name, std::get<table::NumericInput>(known.input), header));
+}
+
+/// Returns whether the model has learnt from rows without any value.
+bool predicts_empty_rows(const table::Encoder& encoder) {
+  const std::vector<table::EncodedColumn>& columns = encoder.columns();
+  const auto* const sole =
+      columns.size() == 1 ? std::get_if<table::NumericInput>(&columns.front().input) : nullptr;
+  // Without encoded columns, the rows are texts, which the backbone judges.
+  return encoder.header().has_empty_rows || columns.empty() ||
+         (sole != nullptr && sole->has_missing_indicator);
 }
 
 }  // namespace
 
-bool has_few_invalid_cells(std::size_t invalid, const table::Column& column) {
-  return invalid > 0 && 4 * invalid <= column.cells.size();
+std::string record_error(const Signature& signature,
+                         std::span<const table::Cell> cells,
+                         const table::TextPool& pool,
+                         std::span<const std::string> texts) {
+  const table::Encoder& encoder = signature.encoder;
+  for (std::size_t k = 0; k < cells.size(); ++k) {
+    const table::EncodedColumn& known = encoder.columns()[k];
+    if (const auto* const input = std::get_if<table::NumericInput>(&known.input);
+        input != nullptr && !is_usable_cell(cells[k], pool, *input)) {
+      return cell_error(cells[k], pool, known, encoder.header());
+    }
+  }
+  const bool is_empty = std::ranges::all_of(cells, &table::Cell::is_missing) &&
+                        std::ranges::all_of(texts, table::is_missing_marker);
+  return is_empty && !predicts_empty_rows(encoder) ? kEmptyRowError : "";
 }
 
-bool is_unparsable_text(table::Cell cell,
-                        const table::Column& column,
-                        const table::NumericInput& input) {
-  if (!cell.is_text()) {
-    return false;
-  }
-  const std::string_view text = column.texts.prefix(cell.text());
-  return !input.treats_as_missing(text) &&
-         (input.date_format.empty() || !table::parse_date_or_iso(text, input.date_format));
-}
-
-void require_usable_row(const table::Table& table, const std::string& name) {
-  if (!table.bad_rows.empty() && table.bad_rows.size() == table.rows()) {
-    throw with_context(name, invalid_input("no row is usable: " + table.bad_rows.front().message));
-  }
-}
-
-void fill_bad_rows(table::Column& column,
-                   const table::EncodedColumn& known,
-                   std::span<const table::BadRow> bad_rows) {
-  if (bad_rows.empty()) {
-    return;
-  }
-  table::Cell filler;
-  if (const auto* const number = std::get_if<table::NumericInput>(&known.input)) {
-    filler = table::Cell::of_number(number->mean);
-  } else if (const auto* const category = std::get_if<table::CategoricalInput>(&known.input);
-             category != nullptr && !category->values.empty()) {
-    filler = table::Cell::of_text(column.texts.intern(category->values.front()));
-  }
-  std::vector<table::Cell> cells(column.cells.begin(), column.cells.end());
-  for (const table::BadRow& bad : bad_rows) {
-    cells[bad.row] = filler;
-  }
-  column.cells = table::Cells(cells);
-}
-
-void find_bad_rows(table::Table& table, const table::Encoder& encoder) {
+void find_bad_rows(table::Table& table, const Signature& signature) {
+  const table::Encoder& encoder = signature.encoder;
   std::map<std::string_view, const table::Column*> by_name;
   for (const table::Column& column : table.columns) {
     by_name.emplace(column.name, &column);
@@ -100,16 +111,68 @@ void find_bad_rows(table::Table& table, const table::Encoder& encoder) {
   for (table::BadRow& bad : table.bad_rows) {
     errors.emplace(bad.row, std::move(bad.message));
   }
+  std::vector<const table::Column*> used;
   for (const table::EncodedColumn& known : encoder.columns()) {
+    const auto found = by_name.find(known.name);
+    if (found == by_name.end()) {
+      continue;  // The encoder reports it.
+    }
+    const table::Column& column = *used.emplace_back(found->second);
     const auto* const input = std::get_if<table::NumericInput>(&known.input);
-    if (const auto found = by_name.find(known.name); input != nullptr && found != by_name.end()) {
-      add_cell_errors(*found->second, *input, errors);
+    const std::size_t rows = input == nullptr ? 0 : column.cells.size();
+    for (std::uint32_t row = 0; row < rows; ++row) {
+      if (const table::Cell cell = column.cells[row];
+          !is_usable_cell(cell, column.texts, *input) && !errors.contains(row)) {
+        errors.emplace(row, cell_error(cell, column.texts, known, encoder.header()));
+      }
+    }
+  }
+  for (const std::string& name : signature.text_columns) {
+    used.push_back(by_name.at(name));
+  }
+  const std::size_t rows = predicts_empty_rows(encoder) ? 0 : table.rows();
+  for (std::uint32_t row = 0; row < rows; ++row) {
+    if (std::ranges::all_of(used,
+                            [row](auto* column) { return column->cells[row].is_missing(); })) {
+      errors.emplace(row, kEmptyRowError);
     }
   }
   table.bad_rows.clear();
   for (auto& [row, message] : errors) {
     table.bad_rows.push_back({row, std::move(message)});
   }
+}
+
+void require_usable_row(std::span<const table::BadRow> bad_rows,
+                        std::size_t rows,
+                        const std::string& name) {
+  if (!bad_rows.empty() && bad_rows.size() == rows) {
+    throw with_context(name, invalid_input("no row is usable: " + bad_rows.front().message));
+  }
+}
+
+table::Cell placeholder_cell(const table::EncodedColumn& known, table::TextPool& texts) {
+  if (const auto* const number = std::get_if<table::NumericInput>(&known.input)) {
+    return table::Cell::of_number(number->mean);
+  }
+  const auto* const category = std::get_if<table::CategoricalInput>(&known.input);
+  return category != nullptr && !category->values.empty()
+             ? table::Cell::of_text(texts.intern(category->values.front()))
+             : table::Cell();
+}
+
+void fill_bad_rows(table::Column& column,
+                   const table::EncodedColumn& known,
+                   std::span<const table::BadRow> bad_rows) {
+  if (bad_rows.empty()) {
+    return;
+  }
+  const table::Cell filler = placeholder_cell(known, column.texts);
+  std::vector<table::Cell> cells(column.cells.begin(), column.cells.end());
+  for (const table::BadRow& bad : bad_rows) {
+    cells[bad.row] = filler;
+  }
+  column.cells = table::Cells(cells);
 }
 
 }  // namespace gradmill::model

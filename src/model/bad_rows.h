@@ -1,31 +1,37 @@
-// Finding the rows of a table that a model cannot predict.
+// Finds the rows that a model cannot predict. The verdict on a row never depends on other rows.
 #pragma once
 
 #include <cstddef>
 #include <span>
 #include <string>
 
-#include "table/encode/encoder.h"
+#include "model/signature.h"
 #include "table/table.h"
 
 namespace gradmill::model {
 
-/// Returns whether there are invalid cells, but at most 25%. More suggest a wrong column.
-[[nodiscard]] bool has_few_invalid_cells(std::size_t invalid, const table::Column& column);
+/// Returns why a row cannot be predicted, or "" if it can. `cells` has a cell for each column of
+/// the encoder, as table::read_record_field() returns it. `texts` has the values of the text
+/// columns.
+[[nodiscard]] std::string record_error(const Signature& signature,
+                                       std::span<const table::Cell> cells,
+                                       const table::TextPool& pool,
+                                       std::span<const std::string> texts = {});
 
-/// Returns whether `cell` is text that `input` neither parses nor treats as a missing value.
-[[nodiscard]] bool is_unparsable_text(table::Cell cell,
-                                      const table::Column& column,
-                                      const table::NumericInput& input);
+/// Adds the rows that record_error() would reject to `table.bad_rows`, and sorts that list. The
+/// columns must have the encoder's names, and come from table::read_feature().
+void find_bad_rows(table::Table& table, const Signature& signature);
 
-/// Adds the rows with a value that can be neither used nor imputed to `table.bad_rows`. The columns
-/// must have the encoder's names, and dates must be text.
-void find_bad_rows(table::Table& table, const table::Encoder& encoder);
+/// Throws Error(kInvalidInput), prefixed with `name`, if there are rows and all `rows` are bad.
+void require_usable_row(std::span<const table::BadRow> bad_rows,
+                        std::size_t rows,
+                        const std::string& name);
 
-/// Throws Error(kInvalidInput), prefixed with `name`, if `table` has rows and all are bad.
-void require_usable_row(const table::Table& table, const std::string& name);
+/// Returns a value for a bad row that `known` can encode without a warning.
+[[nodiscard]] table::Cell placeholder_cell(const table::EncodedColumn& known,
+                                           table::TextPool& texts);
 
-/// Replaces the cells of `bad_rows` with a value that can be encoded without a warning.
+/// Replaces the cells of `bad_rows` with the placeholder_cell().
 void fill_bad_rows(table::Column& column,
                    const table::EncodedColumn& known,
                    std::span<const table::BadRow> bad_rows);

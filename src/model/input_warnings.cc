@@ -11,6 +11,7 @@
 #include "model/signature.h"
 #include "table/cell_text.h"
 #include "table/date_text.h"
+#include "table/encode/input_cells.h"
 #include "table/profile/column_typing.h"
 
 namespace gradmill::model {
@@ -64,15 +65,12 @@ std::optional<Diagnostic> unseen_values_warning(const auto& column,
       .column = column.name,
       .message = fmt::format(
           "column {}: {} of {} values were not seen in training, e.g. {}, so the model cannot use "
-          "them{}",
+          "them",
           formats::in_quotes(column.name),
           count,
           column.cells.size(),
           (*first).is_missing() ? "a missing value"
-                                : formats::in_quotes(column.format_cell(*first)),
-          categorical == nullptr || categorical->values.empty()
-              ? ""
-              : "; known categories include " + formats::in_quotes(categorical->values.front()))};
+                                : formats::in_quotes(column.format_cell(*first)))};
 }
 
 /// Returns a warning if a feature column matched by position seems to hold class labels.
@@ -189,12 +187,13 @@ std::optional<Diagnostic> respelled_category_warning(const auto& column,
 }
 
 /// Returns a warning if a column seems to have 12 where training had 12%.
-std::optional<Diagnostic> bare_percentage_warning(const auto& column,
-                                                  const table::NumericInput& input) {
-  const double limit = std::max(
-      {1.0, input.mean + 10 * input.deviation, input.edges.empty() ? 0 : 2 * input.edges.back()});
-  for (const table::Cell cell : column.cells) {
-    if (cell.is_number() && cell.number() > limit) {
+std::optional<Diagnostic> bare_percentage_warning(const table::Column& column,
+                                                  const table::EncodedColumn& known,
+                                                  const table::Header& header) {
+  for (std::size_t row = 0; row < column.cells.size(); ++row) {
+    if (const table::Cell cell = column.cells[row];
+        cell.is_number() && table::is_bare_percentage(cell.number(), known, header) &&
+        !column.original_text(row).contains('%')) {
       return value_warning("mixed_units",
                            column.name,
                            column.format_cell(cell),
@@ -206,33 +205,24 @@ std::optional<Diagnostic> bare_percentage_warning(const auto& column,
 }
 
 /// Returns whether most_specific_warning() can concern only the column's missing values.
-bool is_plain_number(const table::EncodedColumn& known, const table::Header& header) {
+bool is_plain_number(const table::EncodedColumn& known) {
   const auto* const number = std::get_if<table::NumericInput>(&known.input);
-  return number != nullptr && number->date_format.empty() && !header.units.contains(known.name);
+  return number != nullptr && number->date_format.empty();
 }
 
-std::optional<Diagnostic> notation_warning(const auto& column,
-                                           const table::EncodedColumn& known,
-                                           const table::Header& header) {
+std::optional<Diagnostic> notation_warning(const auto& column, const table::EncodedColumn& known) {
   if (const auto* const category = std::get_if<table::CategoricalInput>(&known.input)) {
     return respelled_category_warning(column, *category);
   }
   const auto* const number = std::get_if<table::NumericInput>(&known.input);
-  if (const auto unit = header.units.find(known.name);
-      number != nullptr && unit != header.units.end()) {
-    auto warning = other_unit_warning(column, unit->second);
-    return warning || unit->second.symbol != "%" ? warning
-                                                 : bare_percentage_warning(column, *number);
-  }
   return number == nullptr || number->date_format.empty()
              ? std::nullopt
              : utc_offset_warning(column, number->date_format);
 }
 
 std::optional<Diagnostic> most_specific_warning(const auto& column,
-                                                const table::EncodedColumn& known,
-                                                const table::Header& header) {
-  if (auto warning = notation_warning(column, known, header)) {
+                                                const table::EncodedColumn& known) {
+  if (auto warning = notation_warning(column, known)) {
     return warning;
   }
   return unseen_values_warning(column, known);
@@ -253,21 +243,33 @@ std::set<double> numeric_labels(const std::vector<std::string>& labels) {
 
 std::optional<Diagnostic> column_warning(const table::Column& column,
                                          const table::EncodedColumn& known,
-                                         const table::Header& header,
                                          const std::set<double>& labels) {
-  const auto* const number = std::get_if<table::NumericInput>(&known.input);
-  if (number != nullptr && std::abs(number->mean) > 1 && !header.units.contains(known.name) &&
-      table::number_signs(column).contains("%")) {
-    return value_warning(
-        "mixed_units",
-        column.name,
-        "%",
-        "but the training values had no sign and exceeded 1; 12% is 0.12, so remove the sign");
-  }
   if (auto warning = misplaced_label_warning(column, known, labels)) {
     return warning;
   }
-  return most_specific_warning(column, known, header);
+  return most_specific_warning(column, known);
+}
+
+std::optional<Diagnostic> unit_warning(const table::Column& column,
+                                       const table::EncodedColumn& known,
+                                       const table::Header& header) {
+  const auto* const number = std::get_if<table::NumericInput>(&known.input);
+  if (number == nullptr) {
+    return std::nullopt;
+  }
+  if (const auto unit = header.units.find(known.name); unit != header.units.end()) {
+    auto warning = other_unit_warning(column, unit->second);
+    return warning || unit->second.symbol != "%" ? warning
+                                                 : bare_percentage_warning(column, known, header);
+  }
+  if (std::abs(number->mean) <= 1 || !table::number_signs(column).contains("%")) {
+    return std::nullopt;
+  }
+  return value_warning(
+      "mixed_units",
+      column.name,
+      "%",
+      "but the training values had no sign and exceeded 1; 12% is 0.12, so remove the sign");
 }
 
 std::optional<Diagnostic> date_order_warning(const table::Column& column,
@@ -309,12 +311,12 @@ Diagnostics Signature::input_warnings(const table::CellRows& rows,
   std::vector<table::Cell> cells(row_starts.size());
   for (std::size_t k = 0; k < columns.size() && warnings.size() < kInputWarningsMax; ++k) {
     if (k < counts.columns.size() && counts.columns[k][InputCounts::kMissing] == 0 &&
-        is_plain_number(columns[k], encoder.header())) {
+        is_plain_number(columns[k])) {
       continue;
     }
     std::ranges::transform(row_starts, cells.begin(), [k](const auto* row) { return row[k]; });
     const RecordColumn column = {columns[k].name, cells, rows.texts};
-    if (auto warning = most_specific_warning(column, columns[k], encoder.header())) {
+    if (auto warning = most_specific_warning(column, columns[k])) {
       warnings.push_back(*std::move(warning));
     }
   }

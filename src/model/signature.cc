@@ -18,6 +18,7 @@
 #include "model/label_index.h"
 #include "model/monitoring/drift.h"
 #include "table/cell_text.h"
+#include "table/date_text.h"
 #include "table/encode/input_cells.h"
 #include "table/profile/column_typing.h"
 
@@ -43,8 +44,8 @@ std::vector<const table::Column*> targets_in(const table::Table& table,
   return targets;
 }
 
-/// Treats a few unparsable or oversized values in a numeric or date column as missing, so that they
-/// do not fail the whole table. Returns a warning, unless there are none or too many to replace.
+/// Treats a few unparsable or oversized values in a validation table as missing, as training does.
+/// Returns a warning, unless there are none, or over a quarter, which suggests a wrong column.
 std::optional<Diagnostic> mark_invalid_cells_missing(table::Column& column,
                                                      const table::EncodedColumn& known) {
   const auto* const number = std::get_if<table::NumericInput>(&known.input);
@@ -52,12 +53,16 @@ std::optional<Diagnostic> mark_invalid_cells_missing(table::Column& column,
     return std::nullopt;
   }
   const auto is_invalid = [&](table::Cell cell) {
-    return cell.is_number() ? !number->can_encode(cell.number())
-                            : is_unparsable_text(cell, column, *number);
+    if (!cell.is_text()) {
+      return cell.is_number() && !number->can_encode(cell.number());
+    }
+    const std::string_view text = column.texts.prefix(cell.text());
+    return !number->treats_as_missing(text) &&
+           (number->date_format.empty() || !table::parse_date_or_iso(text, number->date_format));
   };
   const auto first = std::find_if(column.cells.begin(), column.cells.end(), is_invalid);
   const auto count = static_cast<std::size_t>(std::count_if(first, column.cells.end(), is_invalid));
-  if (!has_few_invalid_cells(count, column)) {
+  if (count == 0 || 4 * count > column.cells.size()) {
     return std::nullopt;
   }
   Diagnostic warning = {.code = "invalid_values",
@@ -76,8 +81,44 @@ std::optional<Diagnostic> mark_invalid_cells_missing(table::Column& column,
   return warning;
 }
 
+/// Applies --date-format to the date columns, and lists the rows that contradict it as bad rows.
+void apply_date_format(table::Table& table, const table::Encoder& encoder) {
+  const std::string given = std::exchange(table.format.date_format, {});
+  std::map<std::string_view, std::string> trained;
+  std::set<std::string> date_formats;
+  for (const table::EncodedColumn& known : encoder.columns()) {
+    if (const auto* const number = std::get_if<table::NumericInput>(&known.input);
+        number != nullptr && !number->date_format.empty()) {
+      date_formats.insert(trained[known.name] = number->date_format);
+    }
+  }
+  if (trained.empty()) {
+    throw table::unused_date_format(given);
+  }
+  const std::optional<std::string> swapped = table::swapped_date_format(given);
+  for (table::Column& column : table.columns) {
+    const auto format = trained.find(column.name);
+    if (format == trained.end()) {
+      continue;
+    }
+    const Rows others = table::convert_dates_to_iso(column, given, format->second);
+    // The option may be meant for another column, unless this column's dates could match it too.
+    if (date_formats.size() > 1 && !(swapped && format->second.starts_with(*swapped))) {
+      continue;
+    }
+    for (const std::uint32_t row : others) {
+      table.bad_rows.push_back({row,
+                                fmt::format("column {} has {}, which is not in the given format {}",
+                                            formats::in_quotes(column.name),
+                                            formats::in_quotes(column.original_text(row)),
+                                            given)});
+    }
+  }
+}
+
 /// Converts the cells of the model's columns to their types in training, and returns warnings.
-Diagnostics interpret_columns(table::Table& table, const Signature& signature) {
+/// In a table to predict, the meaning of a cell does not depend on other rows.
+Diagnostics interpret_columns(table::Table& table, const Signature& signature, bool is_to_predict) {
   if (table.has_dates_as_seconds) {
     return {};  // It was decoded from features.
   }
@@ -86,8 +127,14 @@ Diagnostics interpret_columns(table::Table& table, const Signature& signature) {
   for (const table::EncodedColumn& known : signature.encoder.columns()) {
     features.emplace(known.name, &known);
   }
-  const std::string date_format = std::exchange(table.format.date_format, {});
-  bool uses_date_format = date_format.empty();
+  if (!table.format.na_values) {  // The table was built in memory, or read without the model.
+    for (table::Column& column : table.columns) {
+      table::apply_na_values(column, header.format);
+    }
+  }
+  if (is_to_predict && !table.format.date_format.empty()) {
+    apply_date_format(table, signature.encoder);
+  }
   const bool overrides_decimal =
       table.format.decimal && table.format.decimal != header.format.decimal;
   Diagnostics warnings;
@@ -97,34 +144,31 @@ Diagnostics interpret_columns(table::Table& table, const Signature& signature) {
     }
   };
   for (table::Column& column : table.columns) {
-    if (!table.format.na_values) {  // The table was built in memory, or read without the model.
-      table::apply_na_values(column, header.format);
-    }
     if (const auto found = features.find(column.name); found != features.end()) {
-      const auto* const number = std::get_if<table::NumericInput>(&found->second->input);
-      if (!date_format.empty() && number != nullptr && !number->date_format.empty()) {
-        uses_date_format |= table::convert_dates_to_iso(column, date_format) ||
-                            std::all_of(column.cells.begin(),
-                                        column.cells.end(),
-                                        [](table::Cell cell) { return cell.is_missing(); });
+      const table::EncodedColumn& known = *found->second;
+      const auto* const number = std::get_if<table::NumericInput>(&known.input);
+      if (is_to_predict) {
+        table::read_feature(column, known, header, table.format);
+      } else {
+        if (!overrides_decimal && number != nullptr && number->date_format.empty()) {
+          report(table::apply_training_decimal(column, header));
+        }
+        table::interpret_feature(column, known, header);
       }
-      if (!overrides_decimal && number != nullptr && number->date_format.empty()) {
-        report(table::apply_training_decimal(column, header));
-      }
-      table::interpret_feature(column, *found->second, header);
-      report(date_order_warning(column, *found->second));
+      report(date_order_warning(column, known));
     } else if (std::ranges::contains(signature.text_columns, column.name)) {
       column.restore_text();
     } else if (signature.labels.empty() && header.target_classes.empty() &&
                std::ranges::contains(header.targets, column.name)) {
+      if (is_to_predict) {
+        table::read_numbers(column, header, table.format);
+        continue;
+      }
       if (!overrides_decimal) {
         report(table::apply_training_decimal(column, header));
       }
       table::interpret_numbers(column, header);
     }
-  }
-  if (!uses_date_format) {
-    throw table::unused_date_format(date_format);
   }
   return warnings;
 }
@@ -248,7 +292,8 @@ Diagnostics Signature::prepare_table(table::Table& table,
              ": the first row is treated as a header; this model matches columns by position"});
   }
   name_columns(table);
-  std::ranges::move(interpret_columns(table, *this), std::back_inserter(warnings));
+  std::ranges::move(interpret_columns(table, *this, incomplete != nullptr),
+                    std::back_inserter(warnings));
   std::map<std::string_view, table::Column*> by_name;
   for (table::Column& column : table.columns) {
     by_name.emplace(column.name, &column);
@@ -256,7 +301,7 @@ Diagnostics Signature::prepare_table(table::Table& table,
   const bool is_by_name = table.has_header && encoder.header().has_header;
   const std::set<double> misplaced = is_by_name ? std::set<double>() : numeric_labels(labels);
   if (incomplete != nullptr) {
-    find_bad_rows(table, encoder);
+    find_bad_rows(table, *this);
     incomplete->resize(table.bad_rows.size());
     std::ranges::transform(table.bad_rows, incomplete->begin(), &table::BadRow::row);
   }
@@ -266,13 +311,21 @@ Diagnostics Signature::prepare_table(table::Table& table,
       continue;
     }
     fill_bad_rows(*column->second, known, table.bad_rows);
-    std::optional<Diagnostic> warning = mark_invalid_cells_missing(*column->second, known);
+    std::optional<Diagnostic> warning;
+    std::optional<Diagnostic> further;
+    if (incomplete == nullptr) {
+      warning = mark_invalid_cells_missing(*column->second, known);
+      further = unit_warning(*column->second, known, encoder.header());
+    }
     if (warning) {
       warnings.push_back(*warning);
     }
-    const auto further = warnings.size() < kInputWarningsMax
-                             ? column_warning(*column->second, known, encoder.header(), misplaced)
-                             : std::nullopt;
+    if (warnings.size() >= kInputWarningsMax) {
+      continue;
+    }
+    if (!further) {
+      further = column_warning(*column->second, known, misplaced);
+    }
     if (further &&
         !(warning && further->code == "unseen_values")) {  // Invalid values are now missing.
       warnings.push_back(*further);
@@ -293,7 +346,7 @@ Diagnostics Signature::prepare_table(table::Table& table,
 
 void Signature::interpret_table(table::Table& table) const {
   name_columns(table);
-  static_cast<void>(interpret_columns(table, *this));
+  static_cast<void>(interpret_columns(table, *this, false));
 }
 
 std::set<std::string> Signature::used_columns() const {

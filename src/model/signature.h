@@ -68,12 +68,15 @@ struct Signature {
 
   /// Validates `table` as model input and renames its columns to the names used in training.
   ///
-  /// Occasional invalid numbers become missing values. Warnings about these, and about other values
-  /// that the model cannot use, are returned. `name` identifies the table in messages.
+  /// Returns warnings about values that the model cannot use. `name` identifies the table in
+  /// messages.
   ///
-  /// If `incomplete` is not null, rows may have values that can be neither used nor imputed. Such
-  /// rows get placeholders, and are listed in `table.bad_rows` and in `incomplete`. The caller must
-  /// discard their predictions; see also require_usable_row().
+  /// For a prediction, `incomplete` is not null, and each row is judged alone. Empty rows and rows
+  /// with an invalid value get placeholders, and are listed in `table.bad_rows` and in
+  /// `incomplete`. The caller must discard their predictions; see also require_usable_row().
+  ///
+  /// Otherwise the table is validation data, whose occasional invalid numbers become missing
+  /// values.
   Diagnostics prepare_table(table::Table& table,
                             const std::string& name,
                             Rows* incomplete = nullptr) const;

@@ -229,13 +229,11 @@ TEST_F(LocalCommandsTest, PredictHandlesExtremeValuesAndProtectsInputFiles) {
               HasSubstr("a compressed copy of an input file"));
 }
 
-TEST_F(LocalCommandsTest, PredictTreatsStrayTextInNumericColumnAsMissing) {
+TEST_F(LocalCommandsTest, PredictGivesStrayTextInNumericColumnAnError) {
   ASSERT_EQ(run({"train", path("trees.csv"), "--output", path("m")}), 0);
   std::ofstream(path("new.csv")) << "size,kind\n0.1,elm\n<0.1,elm\n10,ash\n11,ash\n";
   EXPECT_EQ(run({"predict", path("m"), path("new.csv")}), 0);
-  EXPECT_THAT(out_.str(),
-              testing::MatchesRegex("class label probability\n([01] (elm|ash) 0.[0-9]+\n){4}"));
-  EXPECT_THAT(err_.str(), HasSubstr("e.g. '<0.1' in row 2; they are treated as missing"));
+  EXPECT_THAT(err_.str(), HasSubstr("1 of 4, first at row 2: column 'size' has '<0.1'"));
   std::ofstream(path("new.csv")) << "size,kind\nsmall,elm\nlarge,ash\n";
   EXPECT_THAT(refusal({"predict", path("m"), path("new.csv")}), HasSubstr("expects numbers"));
 }
@@ -245,8 +243,11 @@ TEST_F(LocalCommandsTest, PredictReportsHowAmbiguousFirstRowWasRead) {
   ASSERT_EQ(run({"train", path("bare.csv"), "--output", path("m")}), 0);
   std::ofstream(path("new.csv")) << "-,2.5\n1.5,7\n8,2\n3,4\n";
   EXPECT_EQ(run({"predict", path("m"), path("new.csv")}), 0);
-  EXPECT_THAT(err_.str(), HasSubstr("1 of 4 values are not valid numbers, e.g. '-' in row 1"));
+  EXPECT_THAT(err_.str(), HasSubstr("1 of 4, first at row 1: column '1' has '-'"));
   std::ofstream(path("new.csv")) << "height,2019\n1.5,7\n8,2\n3,4\n";
+  EXPECT_EQ(run({"predict", path("m"), path("new.csv")}), 0);
+  EXPECT_THAT(err_.str(), HasSubstr("1 of 4, first at row 1: column '1' has 'height'"));
+  std::ofstream(path("new.csv")) << "height,width\n1.5,7\n8,2\n3,4\n";
   EXPECT_EQ(run({"predict", path("m"), path("new.csv")}), 0);
   EXPECT_THAT(err_.str(), HasSubstr("the first row is treated as a header"));
 }

@@ -35,17 +35,16 @@ void check_body(std::string_view input) {
     return;
   }
   const table::Encoder& encoder = encoders.at(body.count("plain"));
+  const model::Signature signature = {encoder, {}};
   const auto in_tensors = [&] {
     const TensorRows tensors(parse_inference_request(line).inputs,
                              input.substr(std::min(input.size(), line.size() + 1)),
                              encoder,
                              exchange::graph_inputs(encoder));
-    std::vector<std::uint32_t> invalid_rows;
-    return body.contains("outputs") ? tensors.cells_with_placeholders(invalid_rows)
-                                    : tensors.cells();
+    return tensors.cells(signature, {});
   };
   const table::CellRows rows =
-      body.contains("rows") ? rows_in(body["rows"], encoder) : in_tensors();
+      (body.contains("rows") ? rows_in(body["rows"], signature) : in_tensors()).cells;
   GRADMILL_CHECK(!rows.cells.empty() && rows.cells.size() % encoder.columns().size() == 0);
   for (const float feature :
        encoder.encode(rows, 0, rows.cells.size() / encoder.columns().size())) {

@@ -111,7 +111,8 @@ TEST(Spellings, StoreNoTextForAColumnInOneNotation) {
 Table repeating(const Texts& values) {
   std::string text = "x,z,y\n";
   for (std::size_t n = 0; n < 20 * values.size(); ++n) {
-    text += fmt::format("{},{},{}\n", csv_field(values[n % values.size()]), n % 11, n % 7 / 4);
+    text +=
+        fmt::format("{},{},{}\n", exact_csv_field(values[n % values.size()]), n % 11, n % 7 / 4);
   }
   return table_of(text);
 }
@@ -180,7 +181,7 @@ TEST(ColumnTyping, RejectsAnAmbiguousFieldOfARecord) {
   const Encoder plain = Encoder::plain(1, 1);
   const auto read = [&](const std::string& field) {
     TextPool texts;
-    return interpret_field(field, plain.columns()[0], plain.header(), texts).number();
+    return read_record_field(field, plain.columns()[0], plain.header(), texts).number();
   };
   EXPECT_EQ(read("1.250"), 1.25);
   EXPECT_ANY_THROW(read("1,250"));

@@ -150,8 +150,8 @@ class BadInput(Case):
             for body, words in [(b"[" * 4_000_000, "nested too deeply"), (b'{"rows": [[NaN]]}', "no NaN"), (b"[]", "must be a JSON object"),
                                 (b'{"rows": [[1e999]]}', "out of range for a double"), (b'{"model": "\xff"}', "not valid JSON"), (b"{}", "'model' is missing")]:
                 self.refused(400, words, "POST predictions", body, JSON)
-        for rows, words in [([], "non-empty array"), ([1, 2, 3, 4], "array of objects or arrays"), ([ROW, [1]], "row 2 has 1 columns; the model expects 4"),
-                            ([{"weight": 1}], "no column 'colour'"), ([{**ROW, "weight": "\x1b[2J"}], "'weight' has '\\x1b[2J' in row 1"),
+        for rows, words in [([], "non-empty array"), ([1, 2, 3, 4], "array of objects or arrays"), ([[1]], "row 1 has 1 columns; the model expects 4"),
+                            ([{"weight": 1}], "no column 'colour'"), ([{**ROW, "weight": "\x1b[2J"}], "'weight' has '\\x1b[2J'"),
                             ([{**ROW, "picked": "soon"}], "dates in the format %Y-%m-%d"), ([{**ROW, "price": {}}], "a cell must be"),
                             ([{**ROW, "picked": 20240517}], "expects dates in the format"), ([{**ROW, "price": "1,250"}], "decimal separator is ambiguous")]:
             self.refused(400, words, "POST predictions", {"model": "fruit", "rows": rows})
@@ -176,12 +176,10 @@ class BadInput(Case):
             self.assertEqual((list(answer["predictions"][0]), answer["predictions"][1:]), (["error"], [sound] * 9))
             self.assertIn(*odd, answer["warnings"][0]["message"])
         self.assertEqual(self.ok("POST predictions", {"model": "fruit", "rows": [{}] + [ROW] * 9})["predictions"][1:], [sound] * 9)
-        self.refused(400, "row 10 has 1 columns", "POST predictions", {"model": "fruit", "rows": [ROW] * 9 + [[1]]})
+        self.assertIn("row 10 has 1 columns", self.ok("POST predictions", {"model": "fruit", "rows": [ROW] * 9 + [[1]]})["predictions"][9]["error"])
         line, names, csv = "POST predictions?model=fruit", b"weight,colour,picked,price\n", {"Content-Type": "text/csv"}
         self.refused(400, "dates in the format", line, names + b"1,red,20240517,2\n", csv)
-        grouped, plain = (self.ok(line, names + b"1,red,2024-05-17,%s\n" % price, csv) for price in (b'"1,250"', b"1250"))
-        self.assertEqual(grouped["predictions"], plain["predictions"])
-        self.assertIn("1,234 is read as 1234", grouped["warnings"][0]["message"])
+        self.refused(400, "decimal separator is ambiguous", line, names + b'1,red,2024-05-17,"1,250"\n', csv)
         self.assertIn(b'version="1",code="400"} 2', self.ok("GET /metrics"))
 
     def test_concurrent_wide_tables_use_bounded_memory(self):

@@ -5,6 +5,7 @@
 #include "coordinator/api/stored_items.h"
 #include "model/bad_rows.h"
 #include "model/formats/shard_blob.h"
+#include "pipeline/predict/prediction_input.h"
 #include "wire/job_convert.h"
 
 namespace gradmill::coordinator::web {
@@ -126,10 +127,9 @@ ModelRows rows_of_stored_table(const Call& call,
   ModelRows rows;
   rows.reservation = std::make_unique<Uploads::Reservation>(
       uploads, call.caller(), uploads.bytes_to_reserve(file));
-  rows.table = uploads.read(
-      file, signature.encoder.header().read_options({.on_bad_rows = table::OnBadRows::kSkip}));
+  rows.table = uploads.read(file, pipeline::input_read_options(signature));
   signature.prepare_table(rows.table, file.info.name, &rows.incomplete);
-  model::require_usable_row(rows.table, file.info.name);
+  model::require_usable_row(rows.table.bad_rows, rows.table.rows(), file.info.name);
   return rows;
 }
 

@@ -92,7 +92,7 @@ std::vector<float> evaluation_weights(const table::Table& table,
     return {};
   }
   table::Column column = *found;
-  table::interpret_numbers(column, header);
+  table::read_numbers(column, header, table.format);
   model::Rows rows = signature.labelled_rows(table);
   remove_weightless_rows(column, rows, "the labelled data");
   if (rows.empty()) {

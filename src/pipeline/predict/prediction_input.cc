@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <iterator>
-#include <map>
 #include <set>
 #include <utility>
 
@@ -36,39 +35,6 @@ std::vector<table::Column> passed_columns(const table::Table& table,
                                      formats::in_quotes(table.columns.back().name)));
   }
   return columns;
-}
-
-/// Makes the invalid numbers and dates that the model can impute missing, and adds notes on them.
-void clear_invalid_cells(const model::Signature& signature, table::Table& table) {
-  table::Table typed = table;
-  signature.interpret_table(typed);
-  std::map<std::string_view, const table::NumericInput*> inputs;
-  for (const table::EncodedColumn& known : signature.encoder.columns()) {
-    inputs[known.name] = std::get_if<table::NumericInput>(&known.input);
-  }
-  for (std::size_t n = 0; n < typed.columns.size(); ++n) {
-    const table::Column& column = typed.columns[n];
-    const table::NumericInput* const input = inputs[column.name];
-    if (input == nullptr || !input->median) {
-      continue;
-    }
-    std::size_t count = 0;
-    table.columns[n].reinterpret([&](table::Cell cell, std::size_t row) {
-      const bool is_invalid = model::is_unparsable_text(column.cells[row], column, *input);
-      count += is_invalid ? 1 : 0;
-      return is_invalid ? table::Cell() : cell;
-    });
-    if (count > 0) {
-      table.notes.push_back(
-          {.code = "invalid_values",
-           .column = column.name,
-           .message =
-               fmt::format("column {}: {} of {} values are not valid; they are treated as missing",
-                           formats::in_quotes(column.name),
-                           count,
-                           typed.rows())});
-    }
-  }
 }
 
 PredictionInput prepared_input(const model::Signature& signature,
@@ -149,9 +115,9 @@ PredictionInput table_input(const model::Signature& signature,
                             table::Table table,
                             const std::string& name) {
   PredictionInput input = prepared_input(signature, std::move(table), name);
-  model::require_usable_row(input.table, name);
+  model::require_usable_row(input.table.bad_rows, input.rows(), name);
   check_drift(signature, input);
-  input.details = RowDetails::of(input.table, {});
+  input.details = RowDetails::of(input.rows(), input.table.bad_rows);
   return input;
 }
 
@@ -160,7 +126,7 @@ PredictionInput identified_table_input(const model::Signature& signature,
                                        const std::string& name,
                                        const std::vector<std::string>& keep) {
   PredictionInput input = table_part_input(signature, std::move(table), name, keep);
-  model::require_usable_row(input.table, name);
+  model::require_usable_row(input.table.bad_rows, input.rows(), name);
   check_drift(signature, input);
   return input;
 }
@@ -168,8 +134,7 @@ PredictionInput identified_table_input(const model::Signature& signature,
 PredictionInput table_part_input(const model::Signature& signature,
                                  table::Table table,
                                  const std::string& name,
-                                 const std::vector<std::string>& keep,
-                                 bool imputes_all) {
+                                 const std::vector<std::string>& keep) {
   try {
     signature.name_columns(table);
   } catch (const Error& error) {
@@ -178,11 +143,8 @@ PredictionInput table_part_input(const model::Signature& signature,
   // The columns are copied before prepared_input() replaces invalid values.
   const std::vector<table::Column> passed =
       passed_columns(table, signature.encoder.header().identifiers, keep);
-  if (imputes_all) {
-    clear_invalid_cells(signature, table);
-  }
   PredictionInput input = prepared_input(signature, std::move(table), name);
-  input.details = RowDetails::of(input.table, passed);
+  input.details = RowDetails::of(input.rows(), input.table.bad_rows, passed);
   if (signature.takes_items()) {
     input.items = table_texts(input.table, signature, {}, input.warnings);
   }

@@ -58,12 +58,10 @@ struct PredictionInput {
 
 /// Like identified_table_input(), for a part of a table, which need not have a usable row,
 /// and is not tested for drift.
-/// With `imputes_all`, invalid numbers and dates are imputed however many the part has.
 [[nodiscard]] PredictionInput table_part_input(const model::Signature& signature,
                                                table::Table table,
                                                const std::string& name,
-                                               const std::vector<std::string>& keep,
-                                               bool imputes_all = false);
+                                               const std::vector<std::string>& keep);
 
 /// Predicts `count` rows of `input`, starting at `first`. Throws like Model::predict().
 [[nodiscard]] Predictions predict_range(const model::Model& model,

@@ -25,8 +25,10 @@ RowDetails::RowDetails(SharedBytes bytes, std::size_t rows)
   }
 }
 
-RowDetails RowDetails::of(const table::Table& table, std::span<const table::Column> columns) {
-  if (columns.empty() && table.bad_rows.empty()) {
+RowDetails RowDetails::of(std::size_t rows,
+                          std::span<const table::BadRow> bad_rows,
+                          std::span<const table::Column> columns) {
+  if (columns.empty() && bad_rows.empty()) {
     return {};
   }
   ItemBatch batch;
@@ -36,18 +38,18 @@ RowDetails RowDetails::of(const table::Table& table, std::span<const table::Colu
     types += column.arrow_type + ',';
   }
   batch.add({});
-  auto bad = table.bad_rows.begin();
-  for (std::uint32_t row = 0; row < table.rows(); ++row) {
+  auto bad = bad_rows.begin();
+  for (std::uint32_t row = 0; row < rows; ++row) {
     for (const table::Column& column : columns) {
       batch.add({.bytes = column.original_text(row)});
     }
-    const bool is_bad = bad != table.bad_rows.end() && bad->row == row;
+    const bool is_bad = bad != bad_rows.end() && bad->row == row;
     batch.add(is_bad ? ItemView{.bytes = (bad++)->message} : ItemView());
   }
   if (types.size() > columns.size()) {
     batch.add({.bytes = types});
   }
-  return {share_bytes(std::move(batch.records)), table.rows()};
+  return {share_bytes(std::move(batch.records)), rows};
 }
 
 std::string RowDetails::name(std::size_t column) const {

@@ -24,9 +24,10 @@ class RowDetails {
   RowDetails() = default;
   /// Parses the bytes() of `rows` rows. Throws Error(kInvalidInput) if they are malformed.
   RowDetails(SharedBytes bytes, std::size_t rows);
-  /// Copies the original text of `columns`, which come from `table`, and the table's bad rows.
-  [[nodiscard]] static RowDetails of(const table::Table& table,
-                                     std::span<const table::Column> columns);
+  /// Copies the errors and the original text of `columns` for `rows` rows.
+  [[nodiscard]] static RowDetails of(std::size_t rows,
+                                     std::span<const table::BadRow> bad_rows,
+                                     std::span<const table::Column> columns = {});
 
   /// Returns the serialisation, or null if there is nothing to store.
   [[nodiscard]] const SharedBytes& bytes() const { return bytes_; }

@@ -106,7 +106,8 @@ class TextSurvey {
     for (const FileWindow& file : request_.files) {
       throw_if_stopped(stop);
       read_start(file.path, options);
-      options.format.prefers_decimal_comma |= starts_.back().decimal == ',';
+      options.format.prefers_decimal_comma |=
+          starts_.back().decimal == ',' && !options.has_independent_rows();
     }
     const table::Table joined = table::join_files(starts_, request_.options);
     for (std::size_t n = 0, row = 0; n < starts_.size(); row = joined.file_ends[n++]) {

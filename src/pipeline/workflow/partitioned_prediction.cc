@@ -54,7 +54,6 @@ struct PredictRequest {
   PredictionSource options;
   bool labelled = false;
   Partition partition{};
-  bool imputes_all = false;  ///< See table_part_input().
 };
 
 /// Describes predicted rows, which are the task's payloads: CSV, in the chunks of a stored file.
@@ -66,7 +65,6 @@ struct PredictedRows {
   std::string first_error;
   TypedColumns columns;  ///< They end with `error` only if there are errors.
   Diagnostics warnings;
-  FileDecimals decimals;
   // A partition of a sorted table is no sample of it, so only the totals are tested for drift.
   InputCounts inputs;
   InputCounts::Column predictions{};
@@ -98,14 +96,13 @@ struct PredictedRows {
     misclassified += next.misclassified;
     errors += next.errors;
     std::ranges::copy(next.warnings, std::back_inserter(warnings));
-    merge_decimals(decimals, next.decimals);
     model::add_counts(inputs, next.inputs);
     std::ranges::transform(predictions, next.predictions, predictions.begin(), std::plus());
   }
 };
 
 auto as_tuple(MaybeConst<PredictRequest> auto& request) {
-  return std::tie(request.options, request.labelled, request.partition, request.imputes_all);
+  return std::tie(request.options, request.labelled, request.partition);
 }
 auto as_tuple(MaybeConst<PredictedRows> auto& part) {
   return std::tie(part.rows,
@@ -115,7 +112,6 @@ auto as_tuple(MaybeConst<PredictedRows> auto& part) {
                   part.first_error,
                   part.columns,
                   part.warnings,
-                  part.decimals,
                   part.inputs.rows,
                   part.inputs.columns,
                   part.predictions);
@@ -154,8 +150,7 @@ void count_misclassified(const PredictionInput& input,
 }
 
 std::string predict_stage(const job::StageInput& task) {
-  const auto [options, labelled, partition, imputes_all] =
-      decode_binary<PredictRequest>(task.request);
+  const auto [options, labelled, partition] = decode_binary<PredictRequest>(task.request);
   BinaryReader::require(!task.attachments.empty());
   const formats::ModelFile file = formats::decode_model(task.attachments.back().bytes, "the model");
   const auto loaded = model::load_model(file, "the model", model::Probabilities::kAsServed);
@@ -166,19 +161,12 @@ std::string predict_stage(const job::StageInput& task) {
                                       task.stop);
   PredictedRows part;
   part.rows = rows.table.rows();
-  part.decimals = rows.decimals;
   if (part.rows == 0) {
     return encode_binary(part);
   }
   const std::string name = "the partition from " + rows.origins->describe(0);
   const PredictionInput input =
-      table_part_input(signature, std::move(rows.table), name, options.keep, imputes_all);
-  const auto used = signature.used_columns();
-  for (const table::Column& column : input.table.columns) {
-    if (used.contains(column.name)) {
-      add_column_decimals(part.decimals, column);
-    }
-  }
+      table_part_input(signature, std::move(rows.table), name, options.keep);
   Predictions predicted = predict_range(*loaded, input, 0, input.rows(), {task.threads, task.stop});
   part.inputs = input.value_counts(signature);
   model::count_predictions(
@@ -258,8 +246,7 @@ std::string rows_with_columns(std::string_view rows,
 std::string csv_header(const TypedColumns& columns) {
   std::string header;
   for (const table::ParquetColumn& column : columns) {
-    header += table::csv_field(table::escape_for_spreadsheet(column.name)) +
-              (&column == &columns.back() ? '\n' : ',');
+    header += table::csv_field(plain_line(column.name)) + (&column == &columns.back() ? '\n' : ',');
   }
   return header;
 }
@@ -375,35 +362,6 @@ StageCall predict_call(PredictRequest request, const Partition& partition, const
   return call;
 }
 
-/// Invalid values are imputed if they fill at most a quarter of a column. Predicts the `parts`
-/// again that exceed this limit, unless the whole table does.
-void impute_runs_of_invalid_values(PredictRequest request,
-                                   std::span<const Partition> partitions,
-                                   const BlobRef& model,
-                                   std::vector<StageOutput>& parts,
-                                   StageRunner& runner) {
-  request.imputes_all = true;
-  std::uint64_t rows = 0;
-  std::uint64_t errors = 0;
-  std::vector<std::size_t> repeated;
-  std::vector<StageCall> calls;
-  for (std::size_t n = 0; n < parts.size(); ++n) {
-    const auto part = decode_binary<PredictedRows>(stage_result(runner.load(parts[n].result)));
-    rows += part.rows;
-    errors += part.errors;
-    if (4 * part.errors > part.rows) {
-      repeated.push_back(n);
-      calls.push_back(predict_call(request, partitions[n], model));
-    }
-  }
-  if (!calls.empty() && 4 * errors <= rows) {
-    const std::vector<StageOutput> outputs = runner.run(std::move(calls));
-    for (std::size_t n = 0; n < outputs.size(); ++n) {
-      parts[repeated[n]] = outputs[n];
-    }
-  }
-}
-
 }  // namespace
 
 std::string PredictionSource::encode() const { return encode_binary(*this) + input.encode(); }
@@ -464,7 +422,6 @@ void predict_partitions(const PredictionPlan& plan, StageRunner& runner, job::Wo
   step.counted = &job::Summary::rows_done;
   PredictedParts parts = {runner.run(std::move(calls))};
   step.counted = nullptr;
-  impute_runs_of_invalid_values(request, split.partitions, plan.model.file, parts.outputs, runner);
 
   parts.all.warnings = split.notes;
   for (std::size_t n = 0; const StageOutput& output : parts.outputs) {

@@ -11,6 +11,7 @@
 
 #include <fmt/core.h>
 
+#include "base/checksum.h"
 #include "base/error.h"
 #include "base/formats/text.h"
 #include "table/cell_text.h"
@@ -184,6 +185,9 @@ std::optional<std::size_t> CategoricalInput::find(std::string_view text) const {
   if (const std::optional<std::size_t> index = by_number.find(text)) {
     return index;
   }
+  if (const std::string_view plain = unescape_formula(text); plain.size() < text.size()) {
+    return find(plain);
+  }
   if (values.size() > kScannedMax) {
     return std::nullopt;
   }
@@ -210,6 +214,16 @@ std::vector<std::string> Header::target_names(const std::string& unnamed) const 
     all[k] = all.size() == 1 ? unnamed : fmt::format("{} {}", unnamed, k + 1);
   }
   return all;
+}
+
+std::uint32_t NumericInput::marker_hash(std::string_view text) {
+  return static_cast<std::uint32_t>(checksum(text.substr(0, TextPool::kPrefixBytes)));
+}
+
+bool NumericInput::was_missing_in_training(std::string_view text) const {
+  return missing_markers.empty()
+             ? allows_invalid_text && text.find_first_of("123456789") == std::string_view::npos
+             : std::ranges::binary_search(missing_markers, marker_hash(text));
 }
 
 bool NumericInput::treats_as_missing(std::string_view word) const {
@@ -279,6 +293,14 @@ bool Encoder::is_plain() const {
 
 void Encoder::name_columns(Table& table) const {
   if (table.has_header && header_.has_header) {
+    for (Column& column : table.columns) {
+      if (const std::string plain(unescape_formula(column.name));
+          plain != column.name && std::ranges::contains(header_.names, plain) &&
+          !std::ranges::contains(header_.names, column.name) &&
+          !std::ranges::contains(table.columns, plain, &Column::name)) {
+        column.name = plain;
+      }
+    }
     return;
   }
   const std::size_t width = table.columns.size();
@@ -365,19 +387,6 @@ std::vector<float> Encoder::encode(const CellRows& rows,
     to += features_;
   }
   return features;
-}
-
-void Encoder::check(const CellRows& rows) const {
-  auto cell = rows.cells.begin();
-  for (std::uint32_t row = 0; cell != rows.cells.end(); ++row) {
-    for (const EncodedColumn& column : columns_) {
-      // Categorical and text columns accept every value.
-      if (const auto* const number = std::get_if<NumericInput>(&column.input)) {
-        value_for(*number, {column.name, rows.texts}, *cell, row);
-      }
-      ++cell;
-    }
-  }
 }
 
 Table Encoder::decode(std::span<const float> features) const {

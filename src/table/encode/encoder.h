@@ -46,20 +46,26 @@ struct NumericInput {
   /// p = x / period and p = x / period + 1/4.
   std::vector<double> periods{};
   bool is_clipped = true;  ///< Whether the standardised value is smoothly clipped.
-  /// Whether unparsable text is treated as missing instead of as an error. Set if the training
-  /// table had such text in this column.
+  /// Whether the training table had unparsable text in this column, which counted as missing.
   bool allows_invalid_text = false;
   /// The ascending values that a compact row also identifies exactly, because they may be codes
   /// such as postcodes. For dates, these are days since 1970.
   std::vector<double> codes{};
+  /// The ascending marker_hash() of each such text. A model must not hold the cells themselves.
+  std::vector<std::uint32_t> missing_markers{};
 
+  /// Returns the low 32 bits of the checksum() of the text's first TextPool::kPrefixBytes bytes.
+  [[nodiscard]] static std::uint32_t marker_hash(std::string_view text);
+  /// Returns whether the unparsable `text` was a missing value in training. If the model has no
+  /// hashes of these texts, any text without a non-zero digit counts. Predictions use this test.
+  [[nodiscard]] bool was_missing_in_training(std::string_view text) const;
   /// Returns whether `number` can be encoded as a model feature without overflowing a float.
   [[nodiscard]] bool can_encode(double number) const {
     constexpr double kFloatOverflow = 0x1.ffffffp127;  // Smallest value that overflows a float.
     return is_clipped || std::abs((number - mean) / deviation) < kFloatOverflow;
   }
-  /// Returns whether the unparsable `text` is treated as a missing value. In a date column, text
-  /// with a non-zero digit never is, because it may be a date in another format.
+  /// Returns whether the unparsable `text` of a training or validation row is a missing value. In a
+  /// date column, text with a non-zero digit never is, because it may be a date in another format.
   [[nodiscard]] bool treats_as_missing(std::string_view text) const;
 
   friend bool operator==(const NumericInput&, const NumericInput&) = default;
@@ -75,7 +81,8 @@ struct CategoricalInput {
   [[nodiscard]] bool is_binary() const { return values.size() == 2 && !has_others; }
   /// Returns the index of the category `text`, or nullopt if it is unknown. Another spelling also
   /// counts if it matches only one category: the same number, or among at most 256 categories the
-  /// same text in another ASCII case, with 1 and 0 for true and false.
+  /// same text in another ASCII case, with 1 and 0 for true and false. So does the escaped text
+  /// that csv_field() writes for a category.
   [[nodiscard]] std::optional<std::size_t> find(std::string_view text) const;
 
   friend bool operator==(const CategoricalInput& a, const CategoricalInput& b) {
@@ -121,6 +128,7 @@ struct Header {
   std::string weight{};                 ///< The name of the sample weight column, or empty.
   /// The numeric columns that had decimal points, although their file had decimal commas.
   std::set<std::string> point_columns{};
+  bool has_empty_rows = false;  ///< Whether a labelled training row had no feature value at all.
 
   /// Returns the options for reading a model's input. `given` overrides the stored format.
   [[nodiscard]] ReadOptions read_options(ReadOptions given = {}) const;
@@ -188,10 +196,10 @@ class Encoder {
   /// Returns where each column begins in an encoded row.
   [[nodiscard]] const std::vector<std::size_t>& offsets() const { return offsets_; }
 
-  /// Assigns the training column names to the columns of `table` by position. Does nothing if both
-  /// `table` and the training table have a header. `table` may contain all training columns, all
-  /// except the labels, or only the feature columns. Throws Error(kInvalidInput) for any other
-  /// column count.
+  /// Assigns the training column names to the columns of `table` by position. `table` may contain
+  /// all training columns, all except the labels, or only the feature columns. Throws
+  /// Error(kInvalidInput) for any other column count. If both `table` and the training table have a
+  /// header, only restores the names that csv_field() has escaped.
   void name_columns(Table& table) const;
 
   /// Encodes the given rows as a row-major [rows.size(), features()] matrix, matching columns by
@@ -204,8 +212,6 @@ class Encoder {
   [[nodiscard]] std::vector<float> encode(const CellRows& rows,
                                           std::size_t first,
                                           std::size_t count) const;
-  /// Throws the error that encode() would throw for all of `rows`, without computing features.
-  void check(const CellRows& rows) const;
   /// Converts encoded feature vectors back to approximate table values. Numbers are recovered to
   /// float precision, dates as seconds, and texts and "other" categories as missing values.
   [[nodiscard]] Table decode(std::span<const float> features) const;

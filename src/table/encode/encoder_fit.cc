@@ -6,6 +6,7 @@
 #include <limits>
 #include <map>
 #include <optional>
+#include <ranges>
 #include <span>
 #include <string_view>
 #include <utility>
@@ -311,6 +312,46 @@ NumericInput numeric_column_input(const Column& whole,
   return input;
 }
 
+/// Returns the hashes of the most frequent texts of `column` that `input` cannot parse.
+std::vector<std::uint32_t> missing_markers_of(const Column& column, const NumericInput& input) {
+  constexpr std::size_t kMarkersMax = 1000;
+  std::vector<std::pair<std::uint64_t, std::uint32_t>> rows_and_hashes;
+  if (input.date_format.empty()) {
+    for (const auto& [cell, rows] : count_values(column).values) {
+      if (cell.is_text()) {
+        rows_and_hashes.emplace_back(rows, NumericInput::marker_hash(column.format_cell(cell)));
+      }
+    }
+  } else {  // After normalize_dates(), only the pool has the invalid dates.
+    for (std::uint32_t n = 0; n < column.texts.size(); ++n) {
+      if (const std::string_view text = column.texts.prefix(n);
+          text != column.name && !parse_date_seconds(text, input.date_format)) {
+        rows_and_hashes.emplace_back(1, NumericInput::marker_hash(text));
+      }
+    }
+  }
+  std::ranges::sort(rows_and_hashes, std::greater());
+  auto hashes = rows_and_hashes | std::views::take(kMarkersMax) | std::views::values |
+                std::ranges::to<std::vector>();
+  std::ranges::sort(hashes);
+  return hashes;
+}
+
+/// Returns whether a labelled row of `table` has no value in any input column.
+bool has_empty_row(const Table& table, const Schema& schema) {
+  const auto is_empty = [&](std::size_t row) {
+    for (std::size_t n = 0; n < table.columns.size(); ++n) {
+      if (const Cell cell = table.columns[n].cells[row];
+          schema.is_input(n) && !cell.is_missing() &&
+          (!cell.is_text() || schema.columns[n].type != ColumnType::kNumber)) {
+        return false;
+      }
+    }
+    return schema.targets.empty() || !table.columns[schema.targets.front()].cells[row].is_missing();
+  };
+  return std::ranges::any_of(std::views::iota(0UZ, table.rows()), is_empty);
+}
+
 /// Counts the feature columns of `type` with at least `values` distinct values. Never returns 0.
 std::size_t columns_sharing_limit(const Schema& schema, ColumnType type, std::uint64_t values) {
   std::size_t count = 0;
@@ -332,6 +373,7 @@ Encoder Encoder::fitted(const Table& table,
   header.format = table.format;
   header.format.date_format.clear();
   header.target_classes = schema.target_classes;
+  header.has_empty_rows = has_empty_row(table, schema);
   for (const std::size_t target : schema.targets) {
     header.targets.push_back(table.columns[target].name);
   }
@@ -378,6 +420,9 @@ Encoder Encoder::fitted(const Table& table,
     NumericInput input = summary.type == ColumnType::kDate
                              ? date_input(part, counts, summary, options)
                              : numeric_column_input(whole, counts, options);
+    if (input.allows_invalid_text) {
+      input.missing_markers = missing_markers_of(whole, input);
+    }
     if (options.frequencies && options.finds_codes && input.date_format.empty() &&
         has_only_integers(counts)) {
       input.codes = complete_codes(

@@ -31,11 +31,17 @@ ordered_json in_json(const NumericInput& input) {
   if (!input.codes.empty()) {
     json["codes"] = input.codes;
   }
+  if (!input.missing_markers.empty()) {
+    json["missing_markers"] = input.missing_markers;
+  }
   return json;
 }
 
 ordered_json in_json(const NgramInput& input) {
-  return {{"type", "text"}, {"terms", input.terms}, {"idf", input.idf}, {"slots", input.slots}};
+  return {{"type", "text"},
+          {"term_hashes", input.terms.text()},
+          {"idf", input.idf},
+          {"slots", input.slots}};
 }
 
 ordered_json in_json(const CategoricalInput& input) {
@@ -90,6 +96,7 @@ bool is_usable(const NumericInput& input) {
                      [](double period) { return period >= 1; }) &&
          std::all_of(input.edges.begin(), input.edges.end(), is_finite) &&
          input.edges.size() != 1 && std::ranges::is_sorted(input.codes) &&
+         std::ranges::is_sorted(input.missing_markers) &&
          std::adjacent_find(input.edges.begin(), input.edges.end(), std::greater_equal<>()) ==
              input.edges.end();
 }
@@ -101,15 +108,17 @@ bool is_usable(const CategoricalInput& input) {
 
 bool is_usable(const NgramInput& input) {
   return input.slots >= 1 && input.slots <= NgramInput::kSlotsMax &&
-         input.idf.size() == input.terms.size() && std::ranges::is_sorted(input.terms) &&
-         std::ranges::all_of(input.idf,
-                             [](float weight) { return weight > 0 && std::isfinite(weight); });
+         input.idf.size() == input.terms.size() && std::ranges::all_of(input.idf, [](float weight) {
+           return weight > 0 && std::isfinite(weight);
+         });
 }
 
 decltype(EncodedColumn::input) input_from(const nlohmann::json& json) {
   if (json.at("type") == "text") {
     NgramInput input;
-    json.at("terms").get_to(input.terms);
+    input.terms = json.contains("terms")  // Formats 6 and 7 have the terms themselves.
+                      ? HashedTerms::of(json.at("terms").get<std::vector<std::string>>())
+                      : HashedTerms::from_text(json.at("term_hashes").get<std::string>());
     json.at("idf").get_to(input.idf);
     const nlohmann::json& slots = json.at("slots");
     input.slots = slots.is_number_unsigned() ? slots.get<std::uint32_t>() : 0;
@@ -119,16 +128,18 @@ decltype(EncodedColumn::input) input_from(const nlohmann::json& json) {
     return CategoricalInput{.values = json.at("values").get<std::vector<std::string>>(),
                             .has_others = json.at("others").get<bool>()};
   }
-  return NumericInput{.mean = json.at("mean").get<double>(),
-                      .deviation = json.at("deviation").get<double>(),
-                      .median = json.at("median").get<double>(),
-                      .has_missing_indicator = json.at("gaps").get<bool>(),
-                      .date_format = json.at("format").get<std::string>(),
-                      .edges = json.at("edges").get<std::vector<double>>(),
-                      .periods = json.at("periods").get<std::vector<double>>(),
-                      .is_clipped = json.at("bent").get<bool>(),
-                      .allows_invalid_text = json.at("words").get<bool>(),
-                      .codes = json.value("codes", std::vector<double>())};
+  return NumericInput{
+      .mean = json.at("mean").get<double>(),
+      .deviation = json.at("deviation").get<double>(),
+      .median = json.at("median").get<double>(),
+      .has_missing_indicator = json.at("gaps").get<bool>(),
+      .date_format = json.at("format").get<std::string>(),
+      .edges = json.at("edges").get<std::vector<double>>(),
+      .periods = json.at("periods").get<std::vector<double>>(),
+      .is_clipped = json.at("bent").get<bool>(),
+      .allows_invalid_text = json.at("words").get<bool>(),
+      .codes = json.value("codes", std::vector<double>()),
+      .missing_markers = json.value("missing_markers", std::vector<std::uint32_t>())};
 }
 
 /// Rejects deeply nested JSON, which would use excessive memory. This is a separate pass that
@@ -173,6 +184,9 @@ std::string Encoder::text() const {
   if (!header_.point_columns.empty()) {
     all["point_columns"] = header_.point_columns;
   }
+  if (header_.has_empty_rows) {
+    all["empty_rows"] = true;
+  }
   for (const auto& [name, unit] : header_.units) {
     all["units"][name] = {{"symbol", unit.symbol}, {"decimal_comma", unit.decimal == ','}};
   }
@@ -196,6 +210,7 @@ Encoder Encoder::from_text(std::string_view text) {
                             unit.at("decimal_comma").get<bool>() ? ',' : '.'};
     }
     header.point_columns = all.value("point_columns", header.point_columns);
+    header.has_empty_rows = all.value("empty_rows", false);
     header.identifiers = all.value("identifiers", header.identifiers);
     header.weight = all.value("sample_weight", "");
     header.target_classes = all.value("target_classes", header.target_classes);

@@ -271,9 +271,9 @@ void normalize_dates(Table& table, const Schema& schema) {
     std::vector<Cell> cells(column.cells.begin(), column.cells.end());
     for (Cell& cell : cells) {
       const std::string text = column.format_cell(cell);
-      cell = parse_date_seconds(text, summary.date_format)
-                 ? Cell::of_text(column.texts.intern(text))
-                 : Cell();
+      // An invalid date enters the pool too, where the encoder finds it.
+      const Cell pooled = cell.is_missing() ? cell : Cell::of_text(column.texts.intern(text));
+      cell = parse_date_seconds(text, summary.date_format) ? pooled : Cell();
     }
     column.cells = Cells(cells);
   }

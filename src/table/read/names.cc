@@ -136,25 +136,9 @@ Fields name_like_fields(const Table& table, const Fields& first_row, std::size_t
   return words;
 }
 
-/// Returns whether the first cell is a number that is implausible as a column name: negative,
-/// fractional, above 9999, or within the range of the rest of the column.
-bool begins_with_value(const Column& column) {
-  const Cell first = column.cells[0];
-  if (!first.is_number()) {
-    return false;
-  }
-  const auto has_other = [&](auto compare) {
-    return std::any_of(++column.cells.begin(), column.cells.end(), [&](Cell cell) {
-      return cell.is_number() && compare(cell.number(), first.number());
-    });
-  };
-  return first.number() != std::floor(std::clamp(first.number(), 0.0, 9999.0)) ||
-         (has_other(std::less_equal()) && has_other(std::greater_equal()));
-}
-
 /// Returns whether a first row with text above numeric columns is more likely data with error
 /// markers ("err", "<0.1") than a header. That is the case if its name-like fields are absent or
-/// repetitive, or if it has a data-like number and no more names than numbers. A series such as
+/// repetitive, or if it has a number and no more names than numbers. A series such as
 /// years always counts as a header.
 bool looks_like_data_row(const Table& table, const Fields& first_row) {
   const std::size_t copies = copies_of_first_row(table).size();
@@ -166,7 +150,7 @@ bool looks_like_data_row(const Table& table, const Fields& first_row) {
   }
   const Fields words = name_like_fields(table, first_row, copies);
   return 3 * std::set(words.begin(), words.end()).size() <= 2 * words.size() ||
-         (words.size() <= numbers.size() && std::ranges::any_of(table.columns, begins_with_value));
+         words.size() <= numbers.size();
 }
 
 /// Returns whether the non-empty fields of `row` are two or more of `names`, as in a header without

@@ -54,6 +54,8 @@ struct ReadOptions {
   /// The names of the only columns whose values matter, if known. All others may be nested.
   std::optional<std::set<std::string>> needed{};
 
+  /// Returns whether the rows are to be predicted, so that no row may affect how another is read.
+  [[nodiscard]] bool has_independent_rows() const { return on_bad_rows == OnBadRows::kKeep; }
   /// Returns whether the values of the column with this name and zero-based position matter.
   [[nodiscard]] bool needs_column(const std::string& name, std::size_t position) const;
   /// Throws Error(kInvalidInput) if the user set any of `unused`, which the format of `file` lacks.

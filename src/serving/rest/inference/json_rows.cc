@@ -1,12 +1,12 @@
 #include "serving/rest/inference/json_rows.h"
 
 #include <algorithm>
-#include <map>
 
 #include <fmt/core.h>
 
 #include "base/error.h"
 #include "base/formats/text.h"
+#include "model/bad_rows.h"
 #include "table/cell_text.h"
 #include "table/date_text.h"
 #include "table/encode/input_cells.h"
@@ -26,24 +26,16 @@ void check_date(table::Cell cell, const table::EncodedColumn& column) {
   }
 }
 
-void check_shape(const json& rows, const std::vector<table::EncodedColumn>& columns) {
-  if (!rows.is_array() || rows.empty() || rows.front().is_primitive()) {
-    throw invalid_input("the rows must be a non-empty array of objects or arrays");
-  }
-  for (std::size_t n = 0; n < rows.size(); ++n) {
-    const json& row = rows[n];
-    if (!row.is_object() && (!row.is_array() || row.size() != columns.size())) {
-      throw invalid_input(fmt::format(
-          "row {} has {} columns; the model expects {}", n + 1, row.size(), columns.size()));
-    }
-  }
-}
-
-void add_cells(const json& row,
-               std::size_t place,
-               const table::Encoder& encoder,
-               table::CellRows& to) {
+// Flattened, because g++ would otherwise make several calls for each cell.
+[[gnu::flatten]] void add_cells(const json& row,
+                                std::size_t place,
+                                const table::Encoder& encoder,
+                                table::CellRows& to) {
   const std::vector<table::EncodedColumn>& columns = encoder.columns();
+  if (!row.is_object() && (!row.is_array() || row.size() != columns.size())) {
+    throw invalid_input(fmt::format(
+        "row {} has {} columns; the model expects {}", place + 1, row.size(), columns.size()));
+  }
   for (std::size_t k = 0; k < columns.size(); ++k) {
     if (row.is_object() && !row.contains(columns[k].name)) {
       throw invalid_input(fmt::format(
@@ -55,22 +47,6 @@ void add_cells(const json& row,
         row.is_object() ? row[columns[k].name] : row[k], columns[k], encoder.header(), to.texts));
     check_date(to.cells.back(), columns[k]);
   }
-}
-
-std::vector<table::BadRow> undecodable_rows(const json& rows, const table::Encoder& encoder) {
-  std::vector<table::BadRow> bad_rows;
-  for (std::uint32_t n = 0; n < rows.size(); ++n) {
-    try {
-      table::CellRows cells;
-      add_cells(rows[n], n, encoder, cells);
-    } catch (const Error& error) {
-      bad_rows.push_back({n, error.what()});
-    }
-    if (4 * bad_rows.size() > rows.size()) {  // Otherwise a small body could fill a large table.
-      throw invalid_input(bad_rows.front().message);
-    }
-  }
-  return bad_rows;
 }
 
 /// Returns a JSON scalar as a CSV field. Booleans become 1 and 0, which also match True and False.
@@ -102,7 +78,7 @@ std::string field_of_json(const json& value, const table::EncodedColumn& column)
                         " has several categories that equal " + field +
                         "; send the value as a JSON string");
   }
-  const table::Cell cell = table::interpret_field(field, column, header, texts);
+  const table::Cell cell = table::read_record_field(field, column, header, texts);
   // Tensors pass dates as Unix timestamps.
   const auto* const number = std::get_if<table::NumericInput>(&column.input);
   const bool is_timestamp = number != nullptr && !number->date_format.empty() &&
@@ -120,10 +96,12 @@ table::Cell cell_in(const json& value,
   const auto* const number = std::get_if<table::NumericInput>(&column.input);
   const bool is_numeric = number != nullptr && number->date_format.empty();
   // The usual values need no interpretation, which would dominate the latency of a request.
-  if (!header.format.na_values && is_numeric && value.is_number()) {
+  if (!header.format.na_values && is_numeric && value.is_number() &&
+      (header.units.empty() || !table::is_bare_percentage(value.get<double>(), column, header))) {
     return table::Cell::of_number(value.get<double>());
   }
-  if (!header.format.na_values && !is_numeric && value.is_string()) {
+  if (!header.format.na_values && !is_numeric && value.is_string() &&
+      (number == nullptr || !number->allows_invalid_text)) {
     if (const table::Cell cell = table::parse_cell(value.get_ref<const std::string&>(), '.', texts);
         cell.is_text()) {
       return cell;
@@ -132,56 +110,60 @@ table::Cell cell_in(const json& value,
   return interpreted_cell(value, column, header, texts);
 }
 
-// Flattened, because g++ would otherwise make several calls for each cell.
-[[gnu::flatten]] table::CellRows rows_in(const json& rows, const table::Encoder& encoder) {
-  check_shape(rows, encoder.columns());
-  table::CellRows all;
-  // The rows may still turn out to lack their cells, so the reservation is limited.
+DecodedRows decode_rows(std::size_t count,
+                        const model::Signature& signature,
+                        std::span<const std::string> texts,
+                        const std::function<void(std::size_t, table::CellRows&)>& add_row) {
+  // A row may turn out to lack its cells, so that a small body could otherwise fill much memory.
   constexpr std::size_t kReservedCellsMax = 65536;
-  all.cells.reserve(std::min(rows.size() * encoder.columns().size(), kReservedCellsMax));
-  for (std::size_t n = 0; n < rows.size(); ++n) {
-    add_cells(rows[n], n, encoder, all);
-  }
-  return all;
-}
-
-json placeholder_value(const table::EncodedColumn& column) {
-  const auto* const number = std::get_if<table::NumericInput>(&column.input);
-  return number == nullptr || number->median ? json() : json(0);
-}
-
-table::Table table_in(const json& rows,
-                      const model::Signature& signature,
-                      std::span<const std::string> texts) {
-  const table::Encoder& encoder = signature.encoder;
-  const table::Header& header = encoder.header();
-  check_shape(rows, encoder.columns());
-  table::Table table = {.columns = {},
-                        .has_header = header.has_header,
-                        .format = header.format,
-                        .bad_rows = undecodable_rows(rows, encoder)};
-  std::map<std::string_view, table::Column> columns;
-  for (std::size_t k = 0; k < encoder.columns().size(); ++k) {
-    const table::EncodedColumn& known = encoder.columns()[k];
-    table::Column& column = columns[known.name];
-    for (std::uint32_t n = 0; n < rows.size(); ++n) {
-      const json& row = rows[n];
-      column.cells.push_back(
-          std::ranges::binary_search(table.bad_rows, n, {}, &table::BadRow::row)
-              ? table::Cell()
-              : cell_in(row.is_object() ? row[known.name] : row[k], known, header, column.texts));
+  constexpr std::size_t kPlaceholdersMax = std::size_t{1} << 21U;
+  constexpr std::size_t kCellsPerMessage = 16;
+  const std::vector<table::EncodedColumn>& columns = signature.encoder.columns();
+  const std::size_t texts_per_row = signature.text_columns.size();
+  DecodedRows decoded;
+  table::CellRows& all = decoded.cells;
+  all.cells.reserve(std::min(count * columns.size(), kReservedCellsMax));
+  for (std::uint32_t row = 0; row < count; ++row) {
+    const std::size_t start = all.cells.size();
+    std::string problem;
+    try {
+      add_row(row, all);
+      problem = model::record_error(signature,
+                                    std::span(all.cells).subspan(start),
+                                    all.texts,
+                                    texts.subspan(row * texts_per_row, texts_per_row));
+    } catch (const Error& error) {
+      if (error.code() != ErrorCode::kInvalidInput) {
+        throw;
+      }
+      problem = error.what();
+    }
+    if (problem.empty()) {
+      continue;
+    }
+    decoded.bad_rows.push_back({row, std::move(problem)});
+    decoded.incomplete.push_back(row);
+    if (decoded.bad_rows.size() * (columns.size() + kCellsPerMessage) > kPlaceholdersMax) {
+      throw invalid_input("the request has too many unusable rows; the first error is: " +
+                          decoded.bad_rows.front().message);
+    }
+    all.cells.resize(start);
+    for (const table::EncodedColumn& column : columns) {
+      all.cells.push_back(model::placeholder_cell(column, all.texts));
     }
   }
-  for (std::size_t n = 0; n < texts.size(); ++n) {
-    table::Column& column = columns[signature.text_columns[n % signature.text_columns.size()]];
-    column.cells.push_back(table::Cell::of_text(column.texts.intern(texts[n])));
+  return decoded;
+}
+
+DecodedRows rows_in(const json& rows,
+                    const model::Signature& signature,
+                    std::span<const std::string> texts) {
+  if (!rows.is_array() || std::all_of(rows.begin(), rows.end(), std::mem_fn(&json::is_primitive))) {
+    throw invalid_input("the rows must be a non-empty array of objects or arrays");
   }
-  for (const std::string& name : header.names) {  // A model without a header needs this order.
-    if (auto entry = columns.extract(name)) {
-      table.columns.emplace_back(std::move(entry.mapped())).name = name;
-    }
-  }
-  return table;
+  return decode_rows(rows.size(), signature, texts, [&](std::size_t row, table::CellRows& to) {
+    add_cells(rows[row], row, signature.encoder, to);
+  });
 }
 
 }  // namespace gradmill::rest

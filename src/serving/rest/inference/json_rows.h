@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <span>
 #include <string>
 #include <vector>
@@ -23,16 +24,25 @@ inline constexpr std::uint64_t kParsedFactor = 20;
                                   const table::EncodedColumn& column,
                                   const table::Header& header,
                                   table::TextPool& texts);
+
+/// The rows of a request. Those that cannot be predicted hold placeholders.
+struct DecodedRows {
+  table::CellRows cells;
+  std::vector<table::BadRow> bad_rows;
+  model::Rows incomplete;  ///< The indices of `bad_rows`.
+};
+
+/// Decodes `count` rows, each by calling `add_row`, which appends the row's cells or throws. Only
+/// throws if the placeholders would need too much memory. `texts` is [rows, text columns].
+[[nodiscard]] DecodedRows decode_rows(
+    std::size_t count,
+    const model::Signature& signature,
+    std::span<const std::string> texts,
+    const std::function<void(std::size_t row, table::CellRows& to)>& add_row);
+
 /// Decodes rows, each an object keyed by column name or an array in the encoder's column order.
-[[nodiscard]] table::CellRows rows_in(const nlohmann::json& rows, const table::Encoder& encoder);
-
-/// Returns a value that the column always accepts: missing if it can be imputed, otherwise 0.
-[[nodiscard]] nlohmann::json placeholder_value(const table::EncodedColumn& column);
-
-/// Like rows_in(), but builds a table, in which the rows that cannot be decoded are bad rows.
-/// Throws if these are more than a quarter. `texts` is [rows, the signature's text columns].
-[[nodiscard]] table::Table table_in(const nlohmann::json& rows,
-                                    const model::Signature& signature,
-                                    std::span<const std::string> texts);
+[[nodiscard]] DecodedRows rows_in(const nlohmann::json& rows,
+                                  const model::Signature& signature,
+                                  std::span<const std::string> texts = {});
 
 }  // namespace gradmill::rest

@@ -92,17 +92,23 @@ std::vector<OutputTensor> outputs_wanted(const InferenceRequest& request,
   return wanted;
 }
 
+Error row_failure(ErrorCode code, std::size_t row, std::string_view reason) {
+  return {
+      code,
+      fmt::format("row {}: {}; request the 'error' output to get predictions for the other rows",
+                  row + 1,
+                  reason)};
+}
+
 /// Throws for the first row without a prediction: kUnavailable if memory ran out, and otherwise
 /// kInvalidInput.
 void require_all_rows(const PredictionsView& predictions) {
   for (std::size_t row = 0; row < predictions.rows(); ++row) {
     if (const std::optional<RowError> error = predictions.error_at(row)) {
-      throw Error(
+      throw row_failure(
           error == RowError::kOutOfMemory ? ErrorCode::kUnavailable : ErrorCode::kInvalidInput,
-          fmt::format(
-              "row {}: {}; request the 'error' output to get predictions for the other rows",
-              row + 1,
-              row_error_text(*error)));
+          row,
+          row_error_text(*error));
     }
   }
 }
@@ -240,10 +246,9 @@ http::Response infer(Call& call) {
   const std::vector<OutputTensor> outputs = outputs_wanted(request, model->served->layout);
   const auto threshold = pipeline::Threshold::parse(request.threshold, *model->served);
   const bool takes_errors = std::ranges::contains(outputs, kErrorOutput.name, &OutputTensor::name);
-  std::vector<std::uint32_t> invalid_rows;
   std::vector<std::string> items;
   std::size_t count = 0;
-  const table::CellRows rows = [&] {
+  const DecodedRows rows = [&] {
     TensorRows tensors(std::move(request.inputs),
                        binary,
                        model->signature->encoder,
@@ -251,12 +256,16 @@ http::Response infer(Call& call) {
                        model->item_columns);
     items = tensors.release_items();
     count = tensors.rows();
-    return takes_errors ? tensors.cells_with_placeholders(invalid_rows) : tensors.cells();
+    return tensors.cells(*model->signature, items);
   }();
+  if (!takes_errors && !rows.bad_rows.empty()) {
+    const table::BadRow& first = rows.bad_rows.front();
+    throw row_failure(ErrorCode::kInvalidInput, first.row, first.message);
+  }
   request.outputs = std::vector<RequestedOutput>();  // Its memory is not counted from here on.
-  auto warnings = call.host.warnings_on(reference_in(call), *model);
-  Predictions predictions =
-      predict_records(call, *model, {&rows, count, invalid_rows, items}, body.size(), warnings);
+  Diagnostics warnings;
+  Predictions predictions = predict_records(
+      call, *model, {&rows.cells, count, rows.incomplete, items}, body.size(), warnings);
   if (threshold) {
     threshold->apply(predictions, model->served->layout);
   }

@@ -2,6 +2,7 @@
 #include <set>
 
 #include "base/plain_text.h"
+#include "model/bad_rows.h"
 #include "model/monitoring/input_counts.h"
 #include "model/tabular_model.h"
 #include "net/http/multipart.h"
@@ -147,17 +148,6 @@ http::Response predict_csv(Call& call,
                        call.request().header("accept") == kCsv ? &written : nullptr);
 }
 
-/// Decodes rows, and throws Error(kInvalidInput) if one cannot be encoded. A single row is checked
-/// later, when it is predicted.
-table::CellRows checked_rows(const nlohmann::json& rows, const table::Encoder& encoder) {
-  table::CellRows cells = rows_in(rows, encoder);
-  if (rows.size() > 1) {
-    encoder.check(cells);
-  }
-  return cells;
-}
-
-/// Predicts JSON rows. Only rows with invalid values take the slower path through a table.
 http::Response predict_json(Call& call,
                             const TableModel& model,
                             nlohmann::json rows,
@@ -167,27 +157,25 @@ http::Response predict_json(Call& call,
   check_response_size(model.json_row_bytes, rows.size());
   const std::vector<std::string> items =
       take_items(rows, model.item_columns, encoder.columns().size());
-  table::CellRows cells;
-  std::optional<pipeline::PredictionInput> input;
-  try {
-    cells = checked_rows(rows, encoder);
-  } catch (const Error& error) {
-    if (error.code() != ErrorCode::kInvalidInput) {
-      throw;
-    }
-    input =
-        pipeline::table_input(*model.signature, table_in(rows, *model.signature, items), "'rows'");
-  }
+  const DecodedRows decoded = rows_in(rows, *model.signature, items);
+  model::require_usable_row(decoded.bad_rows, rows.size(), "'rows'");
   for (nlohmann::json& row : rows) {
     row.clear();  // The destructor would first move all cells to a stack of its own.
   }
   const std::size_t count = std::exchange(rows, nullptr).size();
-  if (input) {
-    return predict_table(call, model, *std::move(input), body_bytes, std::move(warnings));
-  }
+  pipeline::RowDetails details = pipeline::RowDetails::of(count, decoded.bad_rows);
+  const std::size_t error_bytes = details.bytes() ? details.bytes()->size() : 0;
   const Predictions predictions =
-      predict_records(call, model, {&cells, count, {}, items}, body_bytes, warnings);
-  return predictions_response(model, predictions, warnings);
+      predict_records(call,
+                      model,
+                      {&decoded.cells, count, decoded.incomplete, items},
+                      body_bytes + error_bytes,
+                      warnings);
+  return predictions_response(
+      model,
+      predictions,
+      warnings,
+      {.format = pipeline::OutputFormat::kJson, .details = std::move(details)});
 }
 
 http::Response predict_images(Call& call,
@@ -254,7 +242,7 @@ http::Response predict_body(Call& call, const std::string& reference, Prediction
     model = std::make_shared<const TableModel>(
         with_intervals(*model, model->runner->intervals(*body.interval)));
   }
-  Diagnostics warnings = call.host.warnings_on(reference, *model);
+  Diagnostics warnings;
   if (body.type == kJson) {
     return predict_json(call, *model, std::move(body.rows), body.bytes.size(), std::move(warnings));
   }

@@ -159,32 +159,9 @@ void TensorRows::add_row(std::size_t row, table::CellRows& to) const {
   }
 }
 
-table::CellRows TensorRows::cells() const {
-  table::CellRows all;
-  all.cells.reserve(rows_ * encoder_.columns().size());
-  for (std::size_t row = 0; row < rows_; ++row) {
-    add_row(row, all);
-  }
-  return all;
-}
-
-table::CellRows TensorRows::cells_with_placeholders(
-    std::vector<std::uint32_t>& invalid_rows) const {
-  table::CellRows all;
-  all.cells.reserve(rows_ * encoder_.columns().size());
-  for (std::uint32_t row = 0; row < rows_; ++row) {
-    try {
-      add_row(row, all);
-      static_cast<void>(encoder_.encode(all, row, 1));
-    } catch (const Error&) {
-      invalid_rows.push_back(row);
-      all.cells.resize(row * encoder_.columns().size());
-      for (const table::EncodedColumn& column : encoder_.columns()) {
-        all.cells.push_back(cell_in(placeholder_value(column), column, {}, all.texts));
-      }
-    }
-  }
-  return all;
+DecodedRows TensorRows::cells(const model::Signature& signature,
+                              std::span<const std::string> items) const {
+  return decode_rows(rows_, signature, items, std::bind_front(&TensorRows::add_row, this));
 }
 
 }  // namespace gradmill::rest

@@ -8,6 +8,7 @@
 #include "model/exchange/onnx_file.h"
 #include "serving/rest/inference/inference_request.h"
 #include "serving/rest/inference/item_rows.h"
+#include "serving/rest/inference/json_rows.h"
 #include "table/encode/encoder.h"
 
 namespace gradmill::rest {
@@ -27,11 +28,9 @@ class TensorRows {
   /// Moves out the images or texts, as [rows, item columns].
   [[nodiscard]] std::vector<std::string> release_items() { return std::move(items_); }
 
-  /// Converts the tensors to cells. Throws Error(kInvalidInput) for an invalid element.
-  [[nodiscard]] table::CellRows cells() const;
-  /// Converts the tensors to cells, replacing invalid rows and listing them in `invalid_rows`.
-  [[nodiscard]] table::CellRows cells_with_placeholders(
-      std::vector<std::uint32_t>& invalid_rows) const;
+  /// Converts the tensors to cells, as decode_rows() does. `items` are those of release_items().
+  [[nodiscard]] DecodedRows cells(const model::Signature& signature,
+                                  std::span<const std::string> items) const;
 
  private:
   void add_row(std::size_t row, table::CellRows& to) const;

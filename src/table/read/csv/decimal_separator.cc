@@ -115,6 +115,16 @@ Vote vote_of(std::string_view field) {
   return by_point ? Vote::kPoint : is_missing_marker(field) ? Vote::kMissing : Vote::kText;
 }
 
+bool is_ambiguous(std::string_view field) {
+  constexpr std::size_t kGroupDigits = 3;
+  const std::size_t separator = field.find_first_of(".,");
+  if (separator == std::string_view::npos || field.size() <= separator + kGroupDigits) {
+    return false;  // Most numbers end here, which saves parsing them twice.
+  }
+  const Vote vote = vote_of(field);
+  return vote == Vote::kAmbiguousPoint || vote == Vote::kAmbiguousComma;
+}
+
 DetectedDecimal detect_decimal_separator(std::span<const Fields> rows,
                                          char delimiter,
                                          const ReadOptions& options) {

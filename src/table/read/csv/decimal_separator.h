@@ -28,6 +28,9 @@ enum class Vote : std::uint8_t {
 /// Classifies a field by the decimal separators with which it parses as a number.
 [[nodiscard]] Vote vote_of(std::string_view field);
 
+/// Returns whether `field` is a number such as 1.234 or 1,234, which has two readings.
+[[nodiscard]] bool is_ambiguous(std::string_view field);
+
 struct DetectedDecimal {
   std::optional<char> separator{};  ///< Unset if no number has a point or a comma.
   std::string warning{};            ///< Describes the choice if it is a guess; empty otherwise.

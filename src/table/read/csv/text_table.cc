@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
+#include <set>
 #include <utility>
 
 #include <fmt/core.h>
@@ -30,14 +32,22 @@ class TextReader {
       : buffer_(bytes, options), options_(options), raw_(raw) {
     file_.name = bytes.name();
     file_.decimal = options.format.decimal;
+    if (options.has_independent_rows()) {
+      expected_.insert_range(options.expected);
+    }
   }
 
   /// Detects the layout, and advances to the first row.
   TextLayout detect_layout() {
     buffer_.read_sample();
     preamble_ = skip_preamble();
-    sniff_decimal();
+    if (!options_.has_independent_rows()) {
+      sniff_decimal();
+    }
     add_columns(preamble_.has_comments);
+    if (options_.has_independent_rows()) {
+      assume_decimal();
+    }
     return {dialect_,
             width_,
             preamble_.has_comments,
@@ -81,12 +91,12 @@ class TextReader {
     }
     filter.add_notes(file_.table.notes);
     tile_.flush();
-    if (file_.decimal == ',') {
+    if (file_.decimal == ',' && !options_.has_independent_rows()) {
       const bool is_doubtful = dialect_.delimiter == ',' && width_ > 1 &&
                                !std::ranges::contains(options_.explicit_options, "decimal");
       settle_points(file_.table, file_.name, is_doubtful);
     }
-    if (raw_ != nullptr) {
+    if (raw_ != nullptr && !options_.has_independent_rows()) {
       raw_->decimal = file_.decimal;
     }
     return std::move(file_);
@@ -144,8 +154,50 @@ class TextReader {
     }
   }
 
+  /// Chooses the decimal separator without looking at any row. read_feature() later accepts the
+  /// other separator too, and checks ambiguous numbers against the model's column.
+  void assume_decimal() {
+    const char delimiter = dialect_.delimiter;
+    if (raw_ != nullptr) {  // The notation of appended numbers may follow the rows.
+      raw_->decimal = file_.decimal;
+      if (!file_.decimal && (delimiter != ',' || buffer_.text().contains('"'))) {
+        const std::vector<Fields> rows = sample_rows(buffer_.text(), dialect_);
+        raw_->decimal = detect_decimal_separator(rows, delimiter, options_).separator;
+      }
+    }
+    const bool is_comma = delimiter == ';' || (options_.format.prefers_decimal_comma &&
+                                               (delimiter != ',' || width_ == 1));
+    file_.decimal = file_.decimal.value_or(is_comma ? ',' : '.');
+  }
+
+  [[nodiscard]] bool is_expected_name(const std::string& field) const {
+    return expected_.contains(unescape_formula(field)) && !is_numeric_field(field);
+  }
+
+  /// Returns the delimiter that splits the first line into the most expected names, if any does.
+  [[nodiscard]] std::optional<char> delimiter_of_header() const {
+    std::optional<char> best;
+    std::ptrdiff_t most = 0;
+    // A single name fits them all, and the first then keeps the model's numbers in one piece.
+    for (const char delimiter :
+         std::string_view(options_.format.prefers_decimal_comma ? ";,\t|" : ",;\t|")) {
+      std::string_view text = buffer_.text();
+      const std::ptrdiff_t names = std::ranges::count_if(
+          take_row(text, {delimiter}), std::bind_front(&TextReader::is_expected_name, this));
+      if (names > most) {
+        best = delimiter;
+        most = names;
+      }
+    }
+    return best;
+  }
+
   Preamble skip_preamble() {
-    Preamble preamble = parse_preamble(buffer_.text(), options_.format);
+    TextFormat format = options_.format;
+    if (!format.delimiter && options_.has_independent_rows()) {
+      format.delimiter = delimiter_of_header();
+    }
+    Preamble preamble = parse_preamble(buffer_.text(), format);
     buffer_.skip(preamble.bytes);
     if (preamble.bytes > 0) {
       buffer_.read_sample();
@@ -167,6 +219,18 @@ class TextReader {
     return preamble;
   }
 
+  /// Returns whether the `rows` of the text `below` are bad because their width is not that of the
+  /// header `first`. Otherwise 95,000 alone in a file would be taken for a row name and a zero.
+  [[nodiscard]] bool has_only_bad_rows(const Fields& first,
+                                       std::string_view below,
+                                       std::span<const Fields> rows) const {
+    const auto is_expected = std::bind_front(&TextReader::is_expected_name, this);
+    const auto ends_empty = [](const Fields& row) { return row.back().empty(); };
+    return std::ranges::any_of(first, is_expected) && !std::ranges::all_of(rows, ends_empty) &&
+           options_.expected.front() != "row" &&
+           !(buffer_.text().starts_with('"') && below.starts_with('"'));
+  }
+
   void add_columns(bool has_comments) {
     constexpr std::size_t kSampleRows = 32;
     std::string_view below = buffer_.text();
@@ -183,7 +247,8 @@ class TextReader {
                                                   !is_numeric_field(first.front())))) &&
         std::none_of(
             rows.begin(), rows.end(), [&](const auto& row) { return row.size() == first.size(); });
-    width_ = is_odd ? detect_column_count(below, dialect_) : first.size();
+    width_ = is_odd && !has_only_bad_rows(first, below, rows) ? detect_column_count(below, dialect_)
+                                                              : first.size();
     file_.table.columns = numbered_columns(width_, file_.name);
     tile_ = RowTile(file_.table.columns);
     // R quotes column names even if they are numbers.
@@ -322,13 +387,21 @@ class TextReader {
       }
     }
     const char decimal = file_.decimal.value_or('.');
-    tile_.set(
-        column, parse_cell(field, decimal, file_.table.columns[column].texts), field, decimal);
+    TextPool& texts = file_.table.columns[column].texts;
+    if (decimal == ',' && options_.has_independent_rows() && !options_.format.decimal &&
+        !options_.format.prefers_decimal_comma && field.contains('.') && !field.contains(',')) {
+      // The model expects points, but semicolons suggest commas. In no notation of this file, 1.234
+      // stays a literal, which makes read_feature() check it.
+      tile_.set(column, parse_cell(field, '.', texts), field, is_ambiguous(field) ? ',' : '.');
+      return;
+    }
+    tile_.set(column, parse_cell(field, decimal, texts), field, decimal);
   }
 
   TextBuffer buffer_;
   const ReadOptions& options_;
   RawRows* raw_;
+  std::set<std::string_view> expected_;  // Only for rows to predict.
   std::vector<std::uint64_t>* lines_ = nullptr;
   std::size_t rows_left_ = 0;
   FileTable file_;
