@@ -69,8 +69,8 @@ declare -A allowed=(
   [pipeline/embed]="pipeline/encode pipeline/options pipeline/read pipeline/split pipeline/workflow base/formats
                     job/prediction ml model/formats model/pretrained protocol"
   [pipeline/encode]="pipeline/plan pipeline/split base/formats job ml model/evaluation model/formats protocol table/*"
-  [pipeline/evaluate]="pipeline/encode pipeline/plan pipeline/predict pipeline/read base/formats ml/* model model/evaluation
-                       model/formats protocol table/*"
+  [pipeline/evaluate]="pipeline/encode pipeline/options pipeline/plan pipeline/predict pipeline/read base/formats ml/*
+                       model model/evaluation model/formats protocol table/*"
   [pipeline/options]="base/formats ml/* model/formats protocol table/*"
   [pipeline/plan]="pipeline/options pipeline/profile pipeline/read base/formats ml/* model model/formats
                    model/monitoring protocol table/*"
@@ -111,8 +111,8 @@ declare -A allowed=(
   [$c/registry]="ml/* protocol"
   [$c/scheduler]="$c/registry $c/scheduler/policy job ml protocol"
   [$c/scheduler/policy]="protocol"
-  [$c/service]="$c/ports $c/registry $c/scheduler $c/service/statistics job ml/* model/evaluation model/formats
-                net/faults pipeline/* protocol wire"
+  [$c/service]="$c/ports $c/registry $c/scheduler $c/service/statistics job ml/* model model/evaluation
+                model/formats net/faults pipeline/* protocol wire"
   [$c/service/statistics]="$c/scheduler $c/service model/monitoring wire"
   [$c/serving]="$c/ports $c/scheduler $c/service $c/service/statistics model model/evaluation model/monitoring protocol"
   [$c/store]="$c/ports $c/scheduler $c/store/sql blob ml/* model/formats protocol"

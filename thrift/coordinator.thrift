@@ -36,6 +36,8 @@ struct SubmitJobRequest {
   9: optional common.BlobRef more_inputs,  // All further files, as lines of store:NAME@VERSION.
   10: optional StoredOutput output,
   11: RunInfo run,
+  12: bool has_default_name,  // True if `model` was derived from the data. If that model has
+                              // another target, the result is then registered as MODEL-TARGET.
   6: common.CallId call_id,  // Idempotency key. A retry does not rerun the job, even if the job has
                             // since been deleted.
   8: list<string> nodes           // Names or addresses of the nodes that may do the work. Empty
@@ -1021,8 +1023,6 @@ struct ServedModelResponse {
                            // probability of the predicted class is returned.
   8: bool has_encoder,     // True if the model file includes an encoder that converts table rows to
                            // features.
-  9: bool is_fallback,     // True if the newest version was chosen because the request gave only a
-                           // name and the model has no champion.
   10: optional common.BackboneInfo backbone,  // Set if the model has a pretrained network. Each
                            // row's values then end with a 32-bit float: 0, or a warning's code.
   11: i32 embedding,       // If positive, a prediction is this many 32-bit floats, without a class.

@@ -154,10 +154,10 @@ class Client {
   /// Uploads a model and returns NAME@VERSION. An identical model keeps its existing version.
   [[nodiscard]] std::string register_model(const std::string& name, const Model& trained) const;
   /// Points an alias at a version, and returns the PromotionResult of thrift/web.thrift. Unless
-  /// `force` is set, throws Error(kInvalidInput) if the version is no better than a constant, or
-  /// worse than the alias's current version on the same rows. `validation` is a labelled table or
-  /// image folder, "store:NAME" or "store:PREFIX/"; without it, the scores from training are
-  /// compared.
+  /// `force` is set, throws Error(kInvalidInput) if the version is no better than a constant, has
+  /// another target than the alias's current version, or is worse on the same rows. `validation` is
+  /// a labelled table or image folder, "store:NAME" or "store:PREFIX/"; without it, the scores from
+  /// training are compared.
   [[nodiscard]] std::string promote_model(const std::string& reference,
                                           const std::string& alias = "champion",
                                           const std::string& validation = "",
@@ -171,7 +171,8 @@ class Client {
   /// Throws Error(kInvalidInput) if there is no previous version.
   [[nodiscard]] std::string rollback_model(const std::string& name,
                                            const std::string& alias = "champion") const;
-  /// Points an alias, such as "champion", at a version, without comparing metrics.
+  /// Points an alias, such as "champion", at a version, without comparing metrics. Throws
+  /// Error(kInvalidInput) if the alias's current version has another target.
   void set_model_alias(const std::string& reference, const std::string& alias) const;
   /// Deletes one version, or all versions if `version` is 0.
   void delete_model(const std::string& name, std::int64_t version) const;

@@ -161,8 +161,9 @@ class Client(BaseClient):
     ) -> Record:
         """Point an alias at a model version, and return the `move`, `notes` and `warnings`.
 
-        Unless forced, raises ValueError if the version is no better than a constant, or is worse
-        than the alias's current version on the same rows. Warns if their scores are not comparable.
+        Unless forced, raises ValueError if the version is no better than a constant, has another
+        target than the alias's current version, or is worse on the same rows. Warns if their scores
+        are not comparable. The notes list changed columns, classes and constraints.
         `validation` is a labelled table, a tuple `(X, y)`, or the path of a table or image folder,
         also as "store:NAME" or "store:PREFIX/". Without it, the scores from training are compared.
         """
@@ -194,7 +195,11 @@ class Client(BaseClient):
         return move
 
     def set_model_alias(self, reference: str, alias: str = "champion") -> None:
-        """Point an alias at a model version, without comparing metrics."""
+        """Point an alias at a model version, without comparing metrics.
+
+        Raises ValueError if the alias's current version has another target; `promote_model` with
+        `force=True` overrides that.
+        """
         self._handle().set_model_alias(reference, alias)
 
     def delete_model(self, name: str, version: int | None = None) -> None:

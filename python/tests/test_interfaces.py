@@ -73,7 +73,6 @@ def cluster():
         ({}, []),
         ({"town": "S"}, [("unseen_values", "town")]),
         ({"area": 1000.0}, [("out_of_range", "area")]),
-        ({"area": ["big"] + ["90"] * 19}, [("invalid_values", "area")]),
     ],
 )
 def test_predictions_and_warnings_agree(cluster, changes, expected):
@@ -141,15 +140,6 @@ def test_promotions_agree_with_labelled_predictions(cluster, interface):
             promote(cluster, interface, "m@1", table)
     assert cluster.client("model", "show", f"m@{interface}")["version"] == 2
     assert "m@2 was trained on the rows" in promote(cluster, interface, "m@1", "train.csv")
-
-
-def test_promotion_reports_another_target(cluster):
-    train = "job submit train --data train.csv --model w --preset fast"
-    for options in "--epochs 1", "--label area":
-        cluster.cli(f"{train} {options}")
-    promote(cluster, "cli", "w@1")
-    assert "predicts column 'area' instead of 'price'" in promote(cluster, "cli", "w@2")
-    assert "predict different targets" in promote(cluster, "cli", "w@1", "v1.csv")
 
 
 def test_a_training_table_as_validation_does_not_weaken_the_rule(cluster):

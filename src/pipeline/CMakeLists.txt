@@ -16,7 +16,7 @@ gradmill_sources(gradmill_pipeline_partitions
           vision/image_decoding.cc workflow/cross_stages.cc workflow/partitioned_prediction.cc workflow/table_workflow.cc)
 gradmill_sources(gradmill_pipeline_prediction
   SOURCES evaluate/bootstrap.cc evaluate/comparison.cc evaluate/evaluation.cc evaluate/promotion.cc evaluate/report.cc
-          predict/bucket_output.cc
+          evaluate/model_changes.cc predict/bucket_output.cc
           predict/class_decision.cc predict/output_columns.cc predict/prediction_input.cc predict/prediction_json.cc
           predict/prediction_writer.cc predict/row_details.cc predict/stored_output.cc prediction_job.cc)
 gradmill_sources(gradmill_pipeline_exchange

@@ -37,6 +37,8 @@ struct SubmitOptions {
   std::uint64_t more_input_count = 0;  ///< Only the coordinator sets it.
   StoredOutput output{};
   RunInfo run{};
+  /// Whether `model` was derived from the data, so that another target gets another name.
+  bool has_default_name = false;
 
   /// Sets `inputs` and `more_inputs`. Appends the latter's blob, if there is one, to `uploads`.
   void record_inputs(std::vector<FileRef> files, std::vector<Blob>& uploads);

@@ -36,6 +36,7 @@ SubmitJobRequest to_wire(const std::string& id,
   to.job_id = id;
   to.specification = encode_specification(specification);
   to.model = options.model;
+  to.has_default_name = options.has_default_name;
   to.inputs = to_wire(options.inputs);
   if (options.more_inputs) {
     to.__set_more_inputs(to_wire(*options.more_inputs));
@@ -64,7 +65,8 @@ gradmill::SubmitOptions submit_options_from(const SubmitJobRequest& request) {
                    .weight = unsigned_from<std::uint32_t>(request.weight, "the weight")},
       .inputs = file_refs_from(request.inputs),
       .nodes = request.nodes,
-      .run = {run.name, run.tags, run.note, run.data, run.options}};
+      .run = {run.name, run.tags, run.note, run.data, run.options},
+      .has_default_name = request.has_default_name};
   if (request.__isset.more_inputs) {
     options.more_inputs = blob_from(request.more_inputs, "the list of input files");
   }

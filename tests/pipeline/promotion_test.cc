@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "base/error.h"
+#include "model/formats/small_model.h"
 
 namespace gradmill::pipeline {
 namespace {
@@ -19,7 +20,6 @@ class PromotionRule : public testing::Test {
     version.model = "m";
     version.version = number;
     version.labels = {"no", "yes"};
-    version.has_backbone = true;  // No model file is loaded then.
     version.metric = "error";
     version.metrics = {{"error", error}, {"f1", f1}};
     version.validation_key = "rows";
@@ -29,7 +29,10 @@ class PromotionRule : public testing::Test {
     const auto find = [&](const std::string& name) {
       return name == "m@champion" ? incumbent_ : candidate_;
     };
-    return check_promotion({find}, {"m@staging", "champion", force});
+    const auto file = [](const BlobRef&) {
+      return make_blob(formats::file_bytes(formats::zero_model({1, 2})));
+    };
+    return check_promotion({.version = find, .blob = file}, {"m@staging", "champion", force});
   }
   /// Returns the note, the warning or the refusal.
   std::string verdict() try {

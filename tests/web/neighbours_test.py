@@ -96,7 +96,7 @@ class Submissions(Case):
         self.ok("DELETE models/fruit")
         self.crash_and_start()
         self.client("gc", "--keep-jobs", "0")
-        self.assertEqual([job["job_id"] for job in self.ok("GET jobs")["jobs"]], ["unfetched"])
+        self.assertEqual([job["job_id"] for job in self.ok("GET jobs")["jobs"]], ["unfetched", "first"])
 
     def test_a_signal_at_any_moment_does_not_crash_the_client(self):
         self.start(nodes=0)
@@ -154,14 +154,13 @@ class Submissions(Case):
             self.refused(400, "no column 'weight'", "POST predictions?model=fruit", fruit(3).upper(),
                          {"Content-Type": "text/csv", "Accept": accept})
 
-    def test_missing_champion_is_reported(self):
+    def test_a_model_without_a_champion_is_not_served_by_name(self):
         self.start()
         self.assertEqual(self.train(data_id=self.upload(b"weight,y\n" + b"1,a\n1,b\n2,a\n2,b\n" * 50))["champion"], 0)
-        self.assertIn("no champion", self.ok("POST predictions", {"model": "fruit", "rows": [ROW]})["warnings"][0]["message"])
-        accepted = self.ok("POST jobs:predict", {"model": "fruit", "data_id": self.upload()})
-        self.assertEqual(accepted["warnings"][0]["code"], "no_champion")
+        self.refused(404, "model promote fruit@1", "POST predictions", {"model": "fruit", "rows": [ROW]})
+        self.refused(404, "no champion", "POST jobs:predict", {"model": "fruit", "data_id": self.upload()})
         tensors = {"inputs": [{"name": "features", "shape": [1, 1], "datatype": "FP32", "data": [1]}]}
-        self.assertIn("no champion", self.ok("POST /v2/models/fruit/infer", tensors)["parameters"]["warnings"])
+        self.refused(404, "no champion", "POST /v2/models/fruit/infer", tensors)
         self.assertNotIn("parameters", self.ok("POST /v2/models/fruit/versions/1/infer", tensors))
 
     def test_the_statistics_of_all_models_are_there_while_some_are_deleted(self):
@@ -284,6 +283,7 @@ class Downloads(Case):
         self.start()
         (self.folder / "fruit.csv").write_bytes(fruit(10))
         self.client(*"job submit train --data fruit.csv --rounds 1 --epochs 1 --hidden 3000,3000 --eta 1e-9".split())
+        self.client("model", "promote", "fruit@1", "--force")  # It has learned nothing.
 
     def test_stalled_downloads_do_not_block_others(self):
         for _ in range(12):  # If each kept its memory up to its deadline, the last would get 503.

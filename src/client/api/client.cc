@@ -264,7 +264,6 @@ void Client::set_model_alias(const std::string& reference, const std::string& al
     link.call(&client::Service::promoteModel, [&](auto& request) {
       request.reference = reference;
       request.alias_name = alias;
-      request.force = true;
     });
   });
 }

@@ -95,8 +95,6 @@ void ModelHandler::deleteModel(wire::DeleteModelResponse& response,
 void ModelHandler::servedModel(wire::ServedModelResponse& response,
                                const wire::ServedModelRequest& request) {
   response = wire::translate([&] { return wire::to_wire(*predictor_.served(request.model)); });
-  response.is_fallback =
-      request.model == response.model && coordinator_.models().champion_of(response.model) == 0;
 }
 
 void ModelHandler::putRows(wire::PutBlobResponse& response, const wire::PutBlobRequest& request) {

@@ -46,14 +46,6 @@ std::shared_ptr<const TableModel> TableModels::find(const std::string& reference
   return model;
 }
 
-Diagnostics TableModels::warnings_on(const std::string& reference, const TableModel& model) const {
-  if (reference != model.served->model || coordinator_.models().champion_of(reference) > 0) {
-    return {};
-  }
-  return {
-      {.code = "no_champion", .message = reference + " has no champion; using its newest version"}};
-}
-
 std::vector<ModelReference> TableModels::champions() const {
   std::vector<ModelReference> all;
   for (const wire::ModelSummary& champion : coordinator_.models().champions()) {

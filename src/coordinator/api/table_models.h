@@ -24,8 +24,6 @@ class TableModels final : public rest::ModelHost {
       : coordinator_(coordinator), predictor_(predictor), uploads_(uploads) {}
 
   [[nodiscard]] std::shared_ptr<const TableModel> find(const std::string& reference) override;
-  [[nodiscard]] Diagnostics warnings_on(const std::string& reference,
-                                        const TableModel& model) const override;
   [[nodiscard]] std::vector<ModelReference> champions() const override;
   [[nodiscard]] std::vector<std::int64_t> versions(const std::string& model) const override;
   [[nodiscard]] wire::QueryStatistics statistics(const std::string& model,

@@ -2,6 +2,7 @@
 
 #include "coordinator/api/backbones.h"
 #include "coordinator/api/job_submission.h"
+#include "model/model_target.h"
 #include "pipeline/submission.h"
 #include "protocol/backbone_name.h"
 #include "protocol/model_name.h"
@@ -23,12 +24,23 @@ std::optional<wire::TableSchema> stored_schema(Coordinator& coordinator, const s
   return wire::to_wire(table::decode_schema(*coordinator.blobs().get(*schema).bytes));
 }
 
-/// Returns the positive class of the version that `model` refers to, or "" if there is none.
-std::string registered_positive_class(Backend& backend, const std::string& model) try {
-  return backend.predictor.served(model)->positive_label();
-} catch (const Error& error) {
-  if (error.code() != ErrorCode::kNotFound) {
-    throw;
+/// Returns the positive class of the champion that a job for `name` and `label` probably replaces,
+/// or "" if there is none.
+std::string registered_positive_class(Backend& backend,
+                                      const std::string& name,
+                                      const std::string& label) {
+  for (const std::string& model : model::names_to_replace(name, label)) {
+    const std::shared_ptr<const ModelVersion> champion = backend.coordinator.models().find(model);
+    if (champion == nullptr || champion->labels.size() != 2) {
+      continue;
+    }
+    const auto read = [&] {
+      return formats::decode_model(backend.coordinator.results().get_blob(champion->file).bytes,
+                                   model);
+    };
+    if (label.empty() || !model::is_other_column(read(), label)) {
+      return champion->labels.at(champion->positive_class);
+    }
   }
   return "";
 }
@@ -94,10 +106,11 @@ wire::JobAccepted submit_training(Call& call, const wire::TrainDataRequest& requ
       request.validation_id.empty() ? "" : stored_path(request.validation_id)};
   submission.options.model =
       request.model.empty() ? pipeline::default_model_name(paths.training.front()) : request.model;
+  submission.options.has_default_name = request.model.empty();
   check_model_name(submission.options.model);
   submission.options.run.record_training(paths.training.front(), options.values);
   options.precedent.positive_class =
-      registered_positive_class(call.backend, submission.options.model);
+      registered_positive_class(call.backend, submission.options.model, options.columns.label);
   pipeline::TrainingJob job = pipeline::create_training_job(
       paths, options, coordinator_resolvers(call, submission.options.nodes));
   submission.options.record_inputs(job.inputs, job.blobs);

@@ -106,7 +106,7 @@ struct ModelVersion {
 /// Why an alias moved.
 enum class AliasChange {
   kRegistered,  ///< The first version without a quality warning became the champion.
-  kPromoted,    ///< It passed the promotion rule.
+  kPromoted,    ///< It passed the promotion rule, or at least has the same target.
   kForced,      ///< A user promoted it without that check.
   kRolledBack,  ///< To where it pointed before.
   kDeleted,     ///< No alias: version `from` is gone.

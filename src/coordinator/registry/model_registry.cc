@@ -201,7 +201,15 @@ std::shared_ptr<const ModelVersion> ModelRegistry::share(std::string_view text) 
   const ModelReference reference = parse_model_reference(text);
   const Model& model = at(reference.model);
   if (text == reference.model && !model.aliases.contains(reference.alias)) {
-    return model.versions.rbegin()->second;
+    throw Error(
+        ErrorCode::kNotFound,
+        Diagnostic{
+            .code = "no_champion",
+            .message = fmt::format(
+                "the model {0} has no champion; name a version, such as {1}, or promote one "
+                "with: gradmill model promote {1}",
+                quoted_name(model.name),
+                as_argument(version_reference(model.name, model.versions.rbegin()->first)))});
   }
   return version_at(model,
                     reference.model,
@@ -216,6 +224,24 @@ std::uint32_t ModelRegistry::champion_of(const std::string& name) const {
   }
   const auto found = model->aliases.find(std::string(kChampion));
   return found == model->aliases.end() ? 0 : found->second.back();
+}
+
+const ModelVersion* ModelRegistry::representative(const std::string& name) const {
+  const Model* const model = find(name);
+  if (model == nullptr || model->versions.empty()) {
+    return nullptr;
+  }
+  const std::uint32_t champion = champion_of(name);
+  return (champion > 0 ? model->versions.at(champion) : model->versions.rbegin()->second).get();
+}
+
+std::vector<std::string> ModelRegistry::names_starting_with(const std::string& prefix) const {
+  std::vector<std::string> names;
+  for (auto next = position_of(prefix); next != models_.end() && (*next)->name.starts_with(prefix);
+       ++next) {
+    names.push_back((*next)->name);
+  }
+  return names;
 }
 
 std::vector<const ModelVersion*> ModelRegistry::with_file(const BlobRef& file) const {

@@ -22,7 +22,7 @@ inline constexpr std::size_t kModelsMax = 10'000;
 inline constexpr std::size_t kAliasesMax = 10'000;
 
 /// Maps references to versions; it does not store model files. References are NAME,
-/// NAME@VERSION or NAME@ALIAS; a bare name means the champion, or else the newest version.
+/// NAME@VERSION or NAME@ALIAS; a bare name means the champion, and nothing if there is none.
 /// Every call may throw Error(kInvalidInput) or Error(kNotFound), and then changes nothing. Not
 /// thread-safe. Models are copy-on-write, so a transaction can cheaply work on its own copy.
 class ModelRegistry {
@@ -60,6 +60,10 @@ class ModelRegistry {
   [[nodiscard]] std::shared_ptr<const ModelVersion> share(std::string_view reference) const;
   /// The number of the model's champion; 0 if it has none, or there is no such model.
   [[nodiscard]] std::uint32_t champion_of(const std::string& model) const;
+  /// Returns the model's champion or else its newest version, or null if there is no such model.
+  [[nodiscard]] const ModelVersion* representative(const std::string& model) const;
+  /// Returns the names of models, in order.
+  [[nodiscard]] std::vector<std::string> names_starting_with(const std::string& prefix) const;
   /// Returns the versions with this file. Copies of the registry return the same pointers.
   [[nodiscard]] std::vector<const ModelVersion*> with_file(const BlobRef& file) const;
   /// The version of the model that has this file; null if there is none.

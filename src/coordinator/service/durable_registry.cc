@@ -5,6 +5,7 @@
 
 #include "base/error.h"
 #include "base/event_log.h"
+#include "coordinator/service/model_building.h"
 #include "protocol/model_name.h"
 
 namespace gradmill::coordinator {
@@ -39,8 +40,16 @@ void DurableRegistry::check_capacity(const std::string& model) const try {
 std::string DurableRegistry::registered(const std::string& model,
                                         const std::string& job,
                                         std::int64_t ended_ms) const {
-  const std::optional<std::uint32_t> version = registry()->version_by(model, job, ended_ms);
-  return version ? version_reference(model, *version) : "";
+  const std::shared_ptr<const ModelRegistry> current = registry();
+  if (const std::optional<std::uint32_t> version = current->version_by(model, job, ended_ms)) {
+    return version_reference(model, *version);
+  }
+  for (const std::string& name : current->names_starting_with(model + '-')) {  // See name_for().
+    if (const std::optional<std::uint32_t> version = current->version_by(name, job, ended_ms)) {
+      return version_reference(name, *version);
+    }
+  }
+  return "";
 }
 
 bool DurableRegistry::has_file(const BlobRef& ref) const {
@@ -82,11 +91,38 @@ void DurableRegistry::complete(std::vector<Record>& records) {
   }
 }
 
+std::string DurableRegistry::name_for(const ModelAdded& added, const std::vector<Record>& records) {
+  const BlobLoader load = [&](const BlobRef& file) {
+    for (const Record& record : records) {
+      if (const auto* const other = std::get_if<ModelAdded>(&record);
+          other != nullptr && other->file.ref == file) {
+        return other->file;
+      }
+    }
+    return file == added.file.ref ? added.file : blobs_.get(file);
+  };
+  const std::string& name = added.version.model;
+  const std::optional<model::ModelTarget> target =
+      staged_->representative(name) == nullptr ? std::nullopt : target_of(added.file.ref, load);
+  if (!target) {
+    return name;
+  }
+  return target->choose_name(name, [&](const std::string& choice) {
+    const ModelVersion* const present = staged_->representative(choice);
+    // An unreadable model is not replaced either, because a promotion has to read it.
+    return present == nullptr || target_of(present->file, load).value_or(*target).matches(*target);
+  });
+}
+
 void DurableRegistry::add(ModelAdded added, std::vector<Record>& records) {
-  const std::string model = added.version.model;
   if (staged_ == nullptr) {
     staged_ = std::make_shared<ModelRegistry>(*registry());
   }
+  // Only now is the name safe from other jobs, and a job on stored data knows its target.
+  if (added.has_default_name) {
+    added.version.model = name_for(added, records);
+  }
+  const std::string model = added.version.model;
   staged_->add(added.version);
   pending_logs_.push_back({.event = "model_registered",
                            .fields = {{"job", added.version.lineage.job}},

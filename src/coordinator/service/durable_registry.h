@@ -59,6 +59,9 @@ class DurableRegistry {
 
  private:
   void add(ModelAdded added, std::vector<Record>& records);
+  /// Returns the first of the names for `added` that is free or has a model with the same target.
+  /// `records` are the uncommitted changes, whose files are not in the store yet.
+  [[nodiscard]] std::string name_for(const ModelAdded& added, const std::vector<Record>& records);
 
   BlobRepository& blobs_;
   // Journal thread only.

@@ -132,6 +132,7 @@ ModelAdded trained_version(const job::TrainingOutputs& outputs,
                            const SubmitOptions& options,
                            const Digest& job_digest) {
   ModelAdded added = version_of(options.model, model.file, model_blob(model.file));
+  added.has_default_name = options.has_default_name;
   added.version.created_by = options.created_by;
   ModelLineage& lineage = added.version.lineage;
   lineage.job = outputs.job;
@@ -146,6 +147,12 @@ ModelAdded trained_version(const job::TrainingOutputs& outputs,
   lineage.metrics = model.metrics;
   lineage.warning = model.quality_warning;
   return added;
+}
+
+std::optional<model::ModelTarget> target_of(const BlobRef& file, const BlobLoader& load) try {
+  return model::ModelTarget::of(formats::decode_model(load(file).bytes, "the model file"));
+} catch (const Error&) {
+  return std::nullopt;
 }
 
 ModelAdded imported_version(const std::string& model, const Blob& given, std::int64_t now_ms) {

@@ -8,9 +8,11 @@
 #include <vector>
 
 #include "base/blob.h"
+#include "base/blob_loader.h"
 #include "coordinator/registry/model.h"
 #include "coordinator/scheduler/record.h"
 #include "job/assembly.h"
+#include "model/model_target.h"
 #include "protocol/job_specification.h"
 
 namespace gradmill::coordinator {
@@ -29,6 +31,10 @@ namespace gradmill::coordinator {
                                          const job::AssembledModel& model,
                                          const SubmitOptions& options,
                                          const Digest& job_digest);
+
+/// Reads the target of a model file, or returns nullopt if the file is unreadable or damaged.
+[[nodiscard]] std::optional<model::ModelTarget> target_of(const BlobRef& file,
+                                                          const BlobLoader& load);
 
 /// Builds an unnumbered version from a model file. Throws Error(kInvalidInput) if the file is
 /// malformed or does not name its activation function.

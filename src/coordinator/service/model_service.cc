@@ -31,6 +31,21 @@ AliasMove move_at(const ModelRegistry& registry,
   return {.alias = alias, .from = present, .to = present};
 }
 
+/// The rest of the promotion rule runs in the caller, which may skip it to set an alias.
+void check_same_target(const ModelRegistry::Model& entry,
+                       const AliasMove& move,
+                       BlobRepository& blobs) {
+  const BlobLoader load = [&](const BlobRef& file) { return blobs.get(file); };
+  const auto candidate = target_of(entry.versions.at(move.to)->file, load);
+  const auto incumbent = target_of(entry.versions.at(move.from)->file, load);
+  if (candidate && incumbent) {
+    model::check_promoted_target(version_reference(entry.name, move.to),
+                                 *candidate,
+                                 version_reference(entry.name, move.from),
+                                 *incumbent);
+  }
+}
+
 }  // namespace
 
 std::vector<wire::ModelSummary> ModelService::champions(const std::string& after,
@@ -127,6 +142,9 @@ wire::AliasMove ModelService::promote(const std::string& reference,
         move = registry.promote(reference, alias, force, now, incumbent);
         if (move.from == move.to) {
           return {};
+        }
+        if (!force && move.from > 0) {
+          check_same_target(registry.at(model), move, blobs_);
         }
         return {registry.aliases(model)};
       },

@@ -7,12 +7,13 @@
 #include <utility>
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include "base/error.h"
 #include "base/formats/text.h"
 #include "model/formats/shard_blob.h"
+#include "model/model_target.h"
 #include "pipeline/encode/repeated_rows.h"
+#include "pipeline/evaluate/model_changes.h"
 #include "pipeline/evaluate/report.h"
 #include "pipeline/read/idx_images.h"
 #include "table/read/read_table.h"
@@ -96,16 +97,6 @@ struct VersionComparison {
   }
 
   [[nodiscard]] std::string describe_difference() const {
-    if (!candidate.has_backbone && !incumbent.has_backbone) {
-      const auto targets_of = [&](const VersionSummary& version) {
-        return formats::in_quotes(fmt::format(
-            "{}", fmt::join(source.load(version)->signature().encoder.header().targets, ",")));
-      };
-      if (const std::string now = targets_of(candidate), before = targets_of(incumbent);
-          now != before) {
-        return candidate.reference() + " predicts column " + now + " instead of " + before;
-      }
-    }
     if (candidate.validation_key.empty() || incumbent.validation_key.empty()) {
       return "the validation rows of " +
              (candidate.validation_key.empty() ? candidate : incumbent).reference() +
@@ -228,6 +219,38 @@ struct VersionComparison {
   }
 };
 
+/// Refuses another target, unless the promotion is forced, and returns what changes for callers.
+std::vector<std::string> compare_interfaces(const PromotionSource& source,
+                                            const PromotionOptions& options,
+                                            const VersionSummary& candidate,
+                                            const VersionSummary& incumbent,
+                                            Promotion& result) try {
+  const auto read = [&](const VersionSummary& version) {
+    return formats::decode_model(source.blob(version.file).bytes, version.reference());
+  };
+  const formats::ModelFile after = read(candidate);
+  const formats::ModelFile before = read(incumbent);
+  const auto new_target = model::ModelTarget::of(after);
+  const auto old_target = model::ModelTarget::of(before);
+  if (!options.force) {
+    model::check_promoted_target(result.reference, new_target, incumbent.reference(), old_target);
+  } else if (!new_target.matches(old_target)) {
+    result.warnings.push_back(
+        {.code = "target_changed",
+         .message = fmt::format("{} predicts {} instead of {}; restart each gradmill serve that is "
+                                "to follow this change",
+                                result.reference,
+                                new_target.text(),
+                                old_target.text())});
+  }
+  return describe_changes(before, after);
+} catch (const Error&) {
+  if (!options.force) {  // Forcing is how a version with a damaged file is replaced.
+    throw;
+  }
+  return {};
+}
+
 void apply_promotion_rule(const PromotionSource& source,
                           const PromotionOptions& options,
                           const VersionSummary& candidate,
@@ -268,9 +291,14 @@ Promotion check_promotion(const PromotionSource& source, const PromotionOptions&
   Promotion result = {candidate.reference()};
   const VersionSummary incumbent =
       unless_absent([&] { return source.version(candidate.model + '@' + options.alias); });
+  const std::vector<std::string> changes =
+      incumbent.version != 0 && incumbent.version != candidate.version
+          ? compare_interfaces(source, options, candidate, incumbent, result)
+          : std::vector<std::string>();
   if (!options.force) {
     apply_promotion_rule(source, options, candidate, incumbent, result);
   }
+  result.notes.append_range(changes);
   if (incumbent.version != 0 && candidate.labels == incumbent.labels &&
       candidate.positive_class != incumbent.positive_class) {
     result.warnings.insert(

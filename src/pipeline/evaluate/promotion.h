@@ -40,14 +40,15 @@ struct Promotion {
   std::string reference;  ///< NAME@VERSION, because an alias could move during the evaluation.
   /// The version that held the alias during the check, or 0 if none did. Unset if forced.
   std::optional<std::uint32_t> incumbent{};
-  std::vector<std::string> notes{};  ///< The scores, if they were compared.
-  Diagnostics warnings{};            ///< Includes "not_comparable" if they could not be.
+  /// The scores, if they were compared, and then the changed columns, classes and constraints.
+  std::vector<std::string> notes{};
+  Diagnostics warnings{};  ///< Includes "not_comparable" if the scores could not be compared.
 };
 
 /// Throws Error(kInvalidInput) with the code "promotion_refused" if the candidate is no better than
-/// a constant prediction, or is worse by its own metric than the alias's incumbent on the same
-/// rows. Also throws if the candidate cannot be evaluated on the validation data, and the errors of
-/// `source`.
+/// a constant prediction, has another target than the alias's incumbent, or is worse by its own
+/// metric on the same rows. Also throws if the candidate cannot be evaluated on the validation
+/// data, and the errors of `source`.
 [[nodiscard]] Promotion check_promotion(const PromotionSource& source,
                                         const PromotionOptions& options);
 

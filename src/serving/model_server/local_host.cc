@@ -146,11 +146,19 @@ LocalHost::LocalHost(ServerOptions options, const ModelRevision& first)
 
 void LocalHost::load(const ModelRevision& revision) {
   const std::shared_ptr<const rest::TableModel> previous = current();  // Freed outside the lock.
+  model::ModelTarget target = model::ModelTarget::of(revision.file);
+  if (previous != nullptr && !target.matches(target_)) {
+    throw invalid_input(fmt::format("{} predicts {} instead of {}; restart the server to serve it",
+                                    revision.origin,
+                                    target.text(),
+                                    target_.text()));
+  }
   const std::uint32_t next = previous == nullptr ? 1 : previous->served->version + 1;
   auto loaded =
       std::make_shared<Runner>(*this, revision, revision.version > 0 ? revision.version : next);
   auto described = std::make_shared<const rest::TableModel>(
       rest::describe_model({loaded, &loaded->served()}, {loaded, &loaded->signature()}, loaded));
+  target_ = std::move(target);
   const std::lock_guard lock(mutex_);
   model_ = std::move(described);
   runner_ = std::move(loaded);
@@ -195,11 +203,6 @@ std::shared_ptr<const rest::TableModel> LocalHost::find(const std::string& refer
                             version_reference(options_.name, version)));
   }
   return found;
-}
-
-Diagnostics LocalHost::warnings_on(const std::string& /*reference*/,
-                                   const rest::TableModel& /*model*/) const {
-  return {};
 }
 
 std::vector<ModelReference> LocalHost::champions() const {

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "base/byte_budget.h"
+#include "model/model_target.h"
 #include "serving/model_server/model_source.h"
 #include "serving/model_server/server_options.h"
 #include "serving/rest/inference/model_host.h"
@@ -20,7 +21,8 @@ class LocalHost final : public rest::ModelHost {
   /// Throws like load().
   LocalHost(ServerOptions options, const ModelRevision& first);
 
-  /// Makes `revision` the current version. Throws Error, and changes nothing, if it cannot run.
+  /// Makes `revision` the current version. Throws Error, and changes nothing, if it cannot run
+  /// or has another target.
   void load(const ModelRevision& revision);
   [[nodiscard]] std::shared_ptr<const rest::TableModel> current() const;
 
@@ -32,8 +34,6 @@ class LocalHost final : public rest::ModelHost {
   void collect(rest::MetricFamilies& all);
 
   [[nodiscard]] std::shared_ptr<const rest::TableModel> find(const std::string& reference) override;
-  [[nodiscard]] Diagnostics warnings_on(const std::string& reference,
-                                        const rest::TableModel& model) const override;
   [[nodiscard]] std::vector<ModelReference> champions() const override;
   [[nodiscard]] std::vector<std::int64_t> versions(const std::string& model) const override;
   [[nodiscard]] wire::QueryStatistics statistics(const std::string& model,
@@ -48,6 +48,7 @@ class LocalHost final : public rest::ModelHost {
   [[nodiscard]] std::shared_ptr<Runner> runner() const;
 
   const ServerOptions options_;
+  model::ModelTarget target_;  // Of the current version. Only load() uses it.
   // One unit per thread. They bound the memory of concurrent large requests.
   const std::shared_ptr<ByteBudget> computing_;
   const std::shared_ptr<ByteBudget> parsing_;

@@ -262,13 +262,20 @@ function Subtitle({ model }: { model: Api["ModelDetails"] }) {
   );
 }
 
+/** A model without a champion serves nothing under its name, but its page still shows the newest version. */
+const newestVersion = (name: string) =>
+  unwrap(api.GET("/api/v1/models/{model}/versions", modelParams(name))).then(({ models }) =>
+    unwrap(api.GET("/api/v1/models/{model}", modelParams(nameOf(models[0])))),
+  );
+
 /** `id` is NAME or NAME@VERSION. */
 export function ModelPage({ id }: { id: string }) {
   const name = id.split("@")[0];
-  const { data, error } = useQuery(() => unwrap(api.GET("/api/v1/models/{model}", modelParams(id))), [], {
-    topic: "models",
-    key: name,
-  });
+  const load = () =>
+    unwrap(api.GET("/api/v1/models/{model}", modelParams(id))).catch((error) =>
+      error.diagnostic?.code === "no_champion" ? newestVersion(name) : Promise.reject(error),
+    );
+  const { data, error } = useQuery(load, [], { topic: "models", key: name });
   if (!data)
     return (
       <>
@@ -290,6 +297,9 @@ export function ModelPage({ id }: { id: string }) {
         </a>
       </Title>
       <Subtitle key={nameOf(data)} model={data} />
+      {id === name && !data.aliases.includes("champion") && (
+        <p class="notice">This model has no champion. Until you promote a version, requests must name one.</p>
+      )}
       <ModelHeadline model={data} />
       <ModelTabs model={data} />
     </>

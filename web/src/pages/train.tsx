@@ -294,7 +294,8 @@ export function TrainPage({ id }: { id: string }) {
     const training = {
       ...options,
       ...runFields(run),
-      model: options.model || model,
+      // The server gives another target another default name.
+      model: options.model === model ? undefined : options.model,
       call_id,
       data_id: id,
       ...overrides,

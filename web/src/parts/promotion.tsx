@@ -7,7 +7,7 @@ import { uploadImagesToPredict } from "../api/image_sets";
 import { ErrorMessage, FileButton, FilesButton, Warning } from "./basics";
 
 export const PROMOTION_RULE =
-  "A promotion is refused only if the version is no better than a constant or is worse on the same rows.";
+  "A promotion is refused if the version has another target, is worse on the same rows, or is no better than a constant.";
 
 type Result = Pick<Api["PromotionResult"], "move"> & Partial<Api["PromotionResult"]>;
 

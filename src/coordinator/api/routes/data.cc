@@ -226,9 +226,7 @@ wire::JobAccepted predict_data(Call& call, const wire::PredictDataRequest& reque
                     (is_s3_url(request.output) ? " writes " + request.output : "");
   wire::JobAccepted accepted;
   accepted.job_id = submission.id;
-  Diagnostics warnings = call.backend.models.warnings_on(reference, *model);
-  warnings.insert(warnings.end(), job->warnings.begin(), job->warnings.end());
-  accepted.warnings = wire::to_wire(warnings);
+  accepted.warnings = wire::to_wire(job->warnings);
   return accepted;
 }
 

@@ -5,7 +5,6 @@
 #include <string>
 #include <vector>
 
-#include "base/diagnostic.h"
 #include "protocol/model_name.h"
 #include "serving/rest/inference/table_model.h"
 
@@ -18,9 +17,6 @@ class ModelHost {
 
   /// Resolves NAME, NAME@VERSION or NAME@ALIAS. Throws Error(kNotFound) or Error(kInvalidInput).
   [[nodiscard]] virtual std::shared_ptr<const TableModel> find(const std::string& reference) = 0;
-  /// Returns a warning if `reference` fell back to the newest version for lack of a champion.
-  [[nodiscard]] virtual Diagnostics warnings_on(const std::string& reference,
-                                                const TableModel& model) const = 0;
   /// Returns the default version of each model.
   [[nodiscard]] virtual std::vector<ModelReference> champions() const = 0;
   /// Returns a model's versions, oldest first.
