@@ -69,7 +69,7 @@ def serve(
     model : estimator, path or str
         A fitted estimator that has ``save``, a model file, or a registered name. A file is reloaded
         when it is replaced, and ``"NAME@champion"`` follows promotions and rollbacks. A bare name
-        means ``NAME.safetensors`` if that file exists.
+        means ``NAME.safetensors`` or the champion, and raises ValueError if they differ.
     port : int, default=8080
         The HTTP port. 0 picks a free port.
     token : str, optional

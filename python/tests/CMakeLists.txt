@@ -15,10 +15,11 @@ function(gradmill_pytest_group name)
   gradmill_pytest(${name} 900 -m "not slow" ${ARGN})
   set(short_files ${short_files} ${ARGN} PARENT_SCOPE)
 endfunction()
-gradmill_pytest_group(commands bit_depth batching finetune_input importer intervals leaderboard login ordinary_files
-                      prediction_cli progress reference runs safeguards serve storage story tables totals)
+gradmill_pytest_group(commands bit_depth batching finetune_input importer intervals leaderboard login model_names
+                      ordinary_files prediction_cli progress reference runs safeguards serve storage story tables totals)
 gradmill_pytest_group(results auto evaluate examples explain metrics validation_cli)
-gradmill_pytest_group(inputs cell_meaning idx_images interfaces items stored_training text_columns)
+gradmill_pytest_group(inputs cell_meaning csv_formulas idx_images interfaces items row_independence stored_training
+                      text_columns)
 file(GLOB files CONFIGURE_DEPENDS test_*.py)
 list(FILTER files EXCLUDE REGEX "test_real_models[.]py$")
 foreach(file IN LISTS files)

@@ -143,7 +143,7 @@ def test_text_joins_the_other_features(place):
     assert train_tickets(place, "team", "mood,score")["validation_error"] == 0
     assert labels(place, "tickets", "new.csv")[:2] == ["t1True", "t-1False"]
     assert train_tickets(place, "score", "mood,team")["epochs"][-1]["rmse"] < 2
-    rows = place.client("predict", "tickets", "new.csv")["predictions"]
+    rows = place.client("predict", "tickets-score", "new.csv")["predictions"]
     assert [row["value"] for row in rows[:2]] == pytest.approx([19.5, -9.5], abs=2)
 
 

@@ -6,7 +6,8 @@ gradmill_sources(gradmill_cli_commands
           commands/job_control.cc commands/job_following.cc commands/job_logs.cc commands/job_profile.cc
           commands/job_reference.cc commands/job_scheduling.cc commands/local_job.cc commands/local_node.cc
           commands/log_pipe.cc
-          commands/model_commands.cc commands/model_source.cc commands/node_commands.cc commands/predict_command.cc
+          commands/model_commands.cc commands/model_replacement.cc commands/model_source.cc
+          commands/node_commands.cc commands/predict_command.cc
           commands/prediction_fetching.cc commands/prediction_input.cc commands/prediction_job.cc
           commands/prediction_output.cc commands/query_commands.cc commands/samples_command.cc
           commands/serve_command.cc commands/staging.cc commands/submission.cc commands/token_commands.cc

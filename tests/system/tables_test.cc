@@ -273,13 +273,13 @@ TEST_F(Tables, PoorModelIsNotPromotedEvenAfterARestart) {
   EXPECT_EQ(cluster_.client({"model", "delete", "m@1"}).code, 2);
   for (const Strings& use : {Strings{"predict", "m", "--row", "1,1"}, {"model", "show", "m"}}) {
     const Ended used = cluster_.client(use);
-    EXPECT_EQ(used.code, 0);
-    EXPECT_THAT(used.err, HasSubstr("m has no champion"));
+    EXPECT_EQ(used.code, 6);
+    EXPECT_THAT(used.err, HasSubstr("'m' has no champion"));
   }
   EXPECT_EQ(cluster_.ask(train(file("t.csv", 200), rounds())).at("champion"), 2);
 }
 
-TEST_F(Tables, BareNameMeansItsFileAndThenTheChampion) {
+TEST_F(Tables, BareNameWorksIfItsFileIsTheChampion) {
   const auto client = [&](const Strings& words) {
     const Ended ended =
         run("gradmill",
@@ -307,7 +307,7 @@ TEST_F(Tables, BareNameMeansItsFileAndThenTheChampion) {
   EXPECT_THAT(client({"model", "export", "m", "--output", "m.safetensors"}),
               HasSubstr("m@champion"));
   EXPECT_THAT(client({"model", "import", "m", "--model", "n"}), HasSubstr("using m.safetensors"));
-  std::filesystem::rename(directory_.path("m.safetensors"), directory_.path("m"));
+  std::filesystem::remove(directory_.path("m.safetensors"));
   EXPECT_THAT(client({"predict", "m", table}), HasSubstr("predicted by m@1"));
 }
 

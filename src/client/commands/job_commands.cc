@@ -12,6 +12,7 @@
 #include "base/program/exit_code.h"
 #include "client/commands/job_following.h"
 #include "client/commands/job_reference.h"
+#include "client/commands/model_replacement.h"
 #include "client/commands/model_source.h"
 #include "client/commands/prediction_fetching.h"
 #include "client/commands/staging.h"
@@ -82,6 +83,9 @@ int run(const JobOutputRequest& request, CoordinatorClient& link, const Console&
   check_same_job(id, status.submitted, find_job(link, id).status.submitted);
   download_model(id, found, link, [&](const formats::ModelFile& model) {
     const bool is_complete = status.state == wire::JobState::SUCCEEDED;
+    if (is_complete) {
+      keep_other_model(request.output, model::ModelTarget::of(model), console);
+    }
     const std::string path =
         save_output(is_complete ? request.output : partial_model_path(request.output).string(),
                     link,

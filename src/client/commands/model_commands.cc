@@ -19,6 +19,7 @@
 #include "base/processors.h"
 #include "base/program/exit_code.h"
 #include "base/staging_directory.h"
+#include "client/commands/model_replacement.h"
 #include "client/commands/model_source.h"
 #include "client/commands/staging.h"
 #include "client/files/local_file.h"
@@ -53,8 +54,12 @@ Blob map_model_file(const std::string& path) {
 }
 
 /// Verifies the safetensors blob `name`, and writes it to `path` in the format of its extension.
-void write_in_format(const std::string& path, const Blob& file, const std::string& name) {
+void write_in_format(const std::string& path,
+                     const Blob& file,
+                     const std::string& name,
+                     const Console& console) {
   const formats::ModelFile model = formats::decode_model(file.bytes, name);
+  keep_other_model(path, model::ModelTarget::of(model), console);
   if (exchange::model_format_of(path) == exchange::ModelFormat::kSafetensors) {
     const std::array<std::string_view, 1> parts = {*file.bytes};
     write_file_durably(path, parts);
@@ -166,14 +171,19 @@ int run(const ExportModelRequest& request, CoordinatorClient& link, const Consol
                                   request.model + "@champion)");
     model.model = console.label_paths(*file);
   } else {
-    model = resolve_model(link, request.model, console);
+    model = find_model(link, request.model);
   }
   wire::ModelWritten written;
   written.model = model.model;
   written.version = model.version;
   written.output = save_output(request.output, link, console, [&](const std::string& local) {
-    file ? exchange::write_model_file(local, exchange::read_model_file(*file))
-         : write_in_format(local, link.get_blob(file_of(model)), request.model);
+    if (file) {
+      const formats::ModelFile exported = exchange::read_model_file(*file);
+      keep_other_model(local, model::ModelTarget::of(exported), console);
+      exchange::write_model_file(local, exported);
+    } else {
+      write_in_format(local, link.get_blob(file_of(model)), request.model, console);
+    }
     written.bytes = static_cast<std::int64_t>(std::filesystem::file_size(local));
   });
   show_model_written(written, request.format, console);
@@ -199,7 +209,7 @@ int run(const ImportModelRequest& given, CoordinatorClient& link, const Console&
   written.model = console.label_paths(request.file);
   if (!request.output.empty()) {
     written.output = save_output(request.output, link, console, [&](const std::string& local) {
-      write_in_format(local, file, request.file);
+      write_in_format(local, file, request.file, console);
       written.bytes = static_cast<std::int64_t>(std::filesystem::file_size(local));
     });
   }
@@ -313,7 +323,7 @@ void show_version(const std::string& reference,
                   Format format,
                   CoordinatorClient& link,
                   const Console& console) {
-  const wire::ModelDetails model = resolve_model(link, reference, console);
+  const wire::ModelDetails model = find_model(link, reference);
   const model::Signature signature =
       model.has_encoder ? model::Signature::of(fetch_model(link, file_of(model)), reference)
                         : model::Signature();

@@ -14,17 +14,6 @@
 
 namespace gradmill::client {
 
-/// Fetches the details of a registered model version. Prints a notice if a bare model name falls
-/// back to the newest version because the model has no `champion` alias.
-[[nodiscard]] wire::ModelDetails resolve_model(CoordinatorClient& link,
-                                               const std::string& reference,
-                                               const Console& console);
-/// Looks up NAME, NAME@VERSION or NAME@ALIAS in the model registry and fetches only the metadata
-/// needed for prediction.
-[[nodiscard]] ServedModel resolve_served_model(CoordinatorClient& link,
-                                               const std::string& reference,
-                                               const Console& console);
-
 /// A model file, and the name to show for it.
 struct NamedModel {
   std::string name;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <utility>
 
 #include <nlohmann/json.hpp>
 
@@ -42,8 +43,7 @@ model_server::ModelSource watch_registered_model(CoordinatorClient& link,
   using Revision = std::optional<model_server::ModelRevision>;
   return [&link, &console, reference, seen = ServedModel()]() mutable -> Revision {
     try {
-      const ServedModel found = seen.version == 0 ? resolve_served_model(link, reference, console)
-                                                  : find_served_model(link, reference);
+      const ServedModel found = find_served_model(link, reference);
       if (found.version == seen.version && found.file == seen.file) {
         return std::nullopt;
       }
@@ -60,12 +60,40 @@ model_server::ModelSource watch_registered_model(CoordinatorClient& link,
   };
 }
 
+/// Follows the file that a bare `name` means, until the name is registered. Training then replaces
+/// the file with versions that nobody has promoted. `link` and `console` must outlive the source.
+model_server::ModelSource watch_unregistered_file(CoordinatorClient& link,
+                                                  const std::string& name,
+                                                  const std::string& path,
+                                                  const Console& console) {
+  using Revision = std::optional<model_server::ModelRevision>;
+  return [&link,
+          &console,
+          name,
+          file = model_server::watch_model_file(path),
+          champion = model_server::ModelSource(),
+          pending = Revision()]() mutable -> Revision {
+    if (champion) {
+      return champion();
+    }
+    if (Revision changed = file()) {
+      pending = std::move(changed);
+    }
+    if (pending && resolve_model_argument(name, /*is_local=*/false, link).is_champion) {
+      pending.reset();
+      champion = watch_registered_model(link, name, console);
+      return champion();
+    }
+    return std::exchange(pending, std::nullopt);
+  };
+}
+
 /// Resolves the model as `predict` does, and completes its names in `settings`.
 model_server::ModelSource source_to_serve(ServeSettings& settings,
                                           CoordinatorClient& link,
                                           const Console& console) {
-  const std::optional<std::string> file =
-      resolve_model_file(settings.model, settings.is_local, link);
+  const ModelArgument found = resolve_model_argument(settings.model, settings.is_local, link);
+  const std::optional<std::string> file = found.is_champion ? std::nullopt : found.file;
   const ModelReference reference =
       file ? ModelReference{std::filesystem::path(*file).stem(), 0, std::string(kChampion)}
            : parse_model_reference(settings.model);
@@ -77,8 +105,11 @@ model_server::ModelSource source_to_serve(ServeSettings& settings,
   } catch (const Error& error) {
     throw invalid_input(std::string(error.what()) + "; choose another with --name");
   }
-  return file ? model_server::watch_model_file(*file)
-              : watch_registered_model(link, settings.model, console);
+  if (!file) {
+    return watch_registered_model(link, settings.model, console);
+  }
+  return settings.is_local ? model_server::watch_model_file(*file)
+                           : watch_unregistered_file(link, settings.model, *file, console);
 }
 
 void announce_model(const model_server::ModelServer& server,
@@ -246,7 +277,8 @@ program::CommandLine serve_command_line() {
             "stop when standard input closes, as a pipe does when the parent exits");
   program::add_log_options(line);
   line.epilogue(
-      "A file is reloaded when it is replaced. NAME@champion follows promotions and rollbacks.\n"
+      "A file is reloaded when it is replaced. A registered name follows promotions and\n"
+      "rollbacks. A model with another target is not loaded.\n"
       "SIGHUP reloads the model, the token file and the certificate.\n"
       "--tls-cert and --tls-key enable HTTPS. Only together with --tls-ca are they also used to\n"
       "connect to the cluster.\n"

@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "api/local/own_buckets.h"
 #include "base/error.h"
@@ -11,11 +12,13 @@
 #include "base/program/exit_code.h"
 #include "client/commands/job_following.h"
 #include "client/commands/local_job.h"
+#include "client/commands/model_replacement.h"
 #include "client/commands/staging.h"
 #include "client/commands/submission.h"
 #include "client/files/cluster_training.h"
 #include "client/files/model_argument.h"
 #include "client/files/model_download.h"
+#include "client/link/cluster_model.h"
 #include "client/link/lookups.h"
 #include "client/report/candidate_table.h"
 #include "client/report/metric_output.h"
@@ -30,6 +33,7 @@
 #include "model/evaluation/leaderboard.h"
 #include "model/evaluation/trained_model.h"
 #include "model/exchange/model_format.h"
+#include "model/model_target.h"
 #include "protocol/model_name.h"
 #include "protocol/specification_check.h"
 #include "wire/job_convert.h"
@@ -123,20 +127,57 @@ class TrainCommand {
 
   /// Returns the positive class of the registered model or the file that the result will replace.
   [[nodiscard]] std::string replaced_positive_class() const try {
+    const std::string& label = request_.columns.label;
     if (!request_.is_local && !request_.is_positional) {
-      if (const std::optional<ServedModel> registered =
-              find_registered(link_, model_of(request_))) {
-        return registered->positive_label();
+      for (const std::string& name : model::names_to_replace(model_of(request_), label)) {
+        const std::optional<ServedModel> registered = find_registered(link_, name);
+        if (registered && !registered->positive_label().empty() &&
+            (label.empty() ||
+             !model::is_other_column(fetch_model(link_, registered->file), label))) {
+          return registered->positive_label();
+        }
       }
     }
-    return exchange::is_gradmill_model(request_.output)
-               ? pipeline::positive_label(exchange::read_model_file(request_.output))
-               : "";
+    std::vector<std::string> paths = {request_.output};
+    if (request_.output_is_default) {
+      paths.push_back(model::names_to_replace(default_file_name(), label).back() + ".safetensors");
+    }
+    for (const std::string& path : paths) {
+      if (exchange::is_gradmill_model(path)) {
+        if (const formats::ModelFile file = exchange::read_model_file(path);
+            !model::is_other_column(file, label)) {
+          return pipeline::positive_label(file);
+        }
+      }
+    }
+    return "";
   } catch (const Error& error) {
     if (error.code() != ErrorCode::kInvalidInput) {
       throw;
     }
     return "";  // A damaged model may be replaced, and a bad name is reported later.
+  }
+
+  /// Returns the NAME of a default output, NAME.safetensors.
+  [[nodiscard]] std::string default_file_name() const {
+    return request_.output.substr(0, request_.output.rfind('.'));
+  }
+
+  /// Names a default output after `name`, unless that file holds a model with another target. Hold
+  /// the lock of its directory.
+  void choose_default_output(const std::string& name, const formats::ModelFile& trained) {
+    if (!request_.output_is_default) {
+      return;
+    }
+    const std::string chosen = name_for_file(name, model::ModelTarget::of(trained));
+    if (chosen != name) {
+      report_other_name(name + ".safetensors", chosen + ".safetensors");
+    }
+    request_.output = chosen + ".safetensors";
+  }
+
+  void report_other_name(const std::string& usual, const std::string& chosen) const {
+    console_.print_line(usual, " has another target, so this model is named ", chosen);
   }
 
   /// Called again after training, because a file may have appeared since.
@@ -170,6 +211,10 @@ class TrainCommand {
       check_network_format(backbone.info.input);
       return backbone;
     };
+    // A name means the same model if --threads keeps the training off a running cluster.
+    all.model = [this](const std::string& name) {
+      return read_model_argument(name, request_.coordinators.empty(), link_);
+    };
     all.threads = threads();
     if (request_.is_local) {
       all.buckets = pipeline::own_buckets();
@@ -202,6 +247,7 @@ class TrainCommand {
   [[nodiscard]] std::string save_final_model(const formats::ModelFile& model) const {
     check_output();
     if (!request_.output_is_default) {
+      keep_other_model(request_.output, model::ModelTarget::of(model), console_);
       return save_output(request_.output, link_, console_, model);
     }
     if (replace_model_file(request_.output, model)) {
@@ -254,6 +300,7 @@ class TrainCommand {
     }
     const bool is_complete = !console_.interrupted;  // A later signal no longer affects the result.
     Descriptor lock = lock_parent_directory(request_.output);
+    choose_default_output(default_file_name(), model);
     job.output = is_complete ? request_.output : partial_model_path(request_.output).string();
     write_with_fallback(job.output, model);
     lock.close();
@@ -283,6 +330,13 @@ class TrainCommand {
                              .deferred_blobs = job.deferred_blobs};
     submission.options.run.record_training(console_.label_paths(request_.tables.front()),
                                            request_.values);
+    submission.options.has_default_name = request_.model.empty();
+    if (request_.model.empty() && request_.output_is_default && job.specification.is_training()) {
+      // The coordinator chooses among the registered models, but cannot see the files here.
+      submission.options.model =
+          name_for_file(submission.options.model,
+                        model::ModelTarget::of(evaluation::untrained_model(job.specification)));
+    }
     std::vector<FileRef> inputs = job.inputs;
     std::ranges::copy(request_.stored_inputs, std::back_inserter(inputs));
     submission.options.record_inputs(std::move(inputs), submission.blobs);
@@ -391,6 +445,12 @@ class TrainCommand {
     if (job.status.state != wire::JobState::SUCCEEDED) {
       return has_timing;
     }
+    const std::string& registered = job.status.registered;
+    const std::string name =
+        registered.empty() ? model_name : registered.substr(0, registered.rfind('@'));
+    if (name != model_of(request_)) {
+      report_other_name(model_of(request_), name);
+    }
     const auto save_model = [&] {
       download_model(
           request_.job,
@@ -403,6 +463,7 @@ class TrainCommand {
                   "job " + request_.job + " was deleted, and its id now belongs to another job");
             }
             const Descriptor lock = lock_parent_directory(request_.output);
+            choose_default_output(name, model);
             job.output = save_final_model(model);
           });
     };

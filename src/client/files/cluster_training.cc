@@ -10,7 +10,6 @@
 #include "client/files/download.h"
 #include "client/files/model_argument.h"
 #include "client/link/cluster_buckets.h"
-#include "client/link/cluster_model.h"
 #include "client/link/lookups.h"
 #include "pipeline/embed/backbone_source.h"
 #include "protocol/model_name.h"
@@ -29,12 +28,10 @@ namespace {
 std::optional<ServedModel> find_version_with_file(CoordinatorClient& link,
                                                   const std::string& name,
                                                   const BlobRef& file) {
-  if (find_registered(link, name)) {
-    for (const wire::ModelSummary& version : find_models(link, name)) {
-      ServedModel served = find_served_model(link, version_reference(name, version.version));
-      if (served.file == file) {
-        return served;
-      }
+  for (const wire::ModelSummary& version : find_versions(link, name)) {
+    ServedModel served = find_served_model(link, version_reference(name, version.version));
+    if (served.file == file) {
+      return served;
     }
   }
   return std::nullopt;
@@ -67,6 +64,9 @@ ServedModel resolve_backbone(CoordinatorClient& link,
   } else if (!resolve_model_file(wanted, /*is_local=*/false, link)) {
     if (const auto registered = find_registered(link, wanted)) {
       return *registered;
+    }
+    if (!find_versions(link, wanted).empty()) {
+      return find_served_model(link, wanted);  // It reports that there is no champion.
     }
   }
   const Blob file = pipeline::local_backbone(backbone, options).file;
@@ -104,9 +104,7 @@ pipeline::Resolvers cluster_resolvers(CoordinatorClient& link,
     return pipeline::registered_backbone(resolve_backbone(link, name, options));
   };
   resolvers.model = [&link](const std::string& name) {
-    const std::optional<std::string> file = resolve_model_file(name, /*is_local=*/false, link);
-    return file ? pipeline::read_local_model(*file)
-                : fetch_model(link, find_served_model(link, name).file);
+    return read_model_argument(name, /*is_local=*/false, link);
   };
   resolvers.check_finetune = [&link, nodes] {
     wire::check_finetune_nodes(find_nodes(link), nodes);

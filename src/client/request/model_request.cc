@@ -120,9 +120,11 @@ std::optional<Request> parse_promote(const Words& words) {
   CommandLine line(program_name() + " model promote",
                    "Make a version the champion, or point another alias at it.");
   line.epilogue(
-      "A promotion is refused only if the version is no better than a constant prediction, or is\n"
-      "worse than the current version on the same rows. If the scores are not comparable, or a\n"
-      "column seems to leak the label, it succeeds with a warning.\n");
+      "A promotion is refused if the version has another target than the current version, is "
+      "worse\n"
+      "on the same rows, or is no better than a constant prediction. If the scores are not\n"
+      "comparable, or a column seems to leak the label, it succeeds with a warning. Changed\n"
+      "columns, classes and constraints are listed.\n");
   line.positional(kModel, "version to promote: NAME@VERSION or NAME@ALIAS")
       .option("--validation",
               "DATA",
