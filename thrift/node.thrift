@@ -120,14 +120,14 @@ struct TaskResponse {
   9: double compute_seconds,       // If DONE, the computation time.
   10: double delay_seconds,        // If DONE, the delay caused by simulated load.
   11: string message,              // If FAILED, a one-line explanation.
-  12: i64 delta_checksum,          // The 64-bit XXH3 checksum of `delta_data`, if that is set.
+  12: i64 seal,                    // If DONE, the 64-bit XXH3 checksum of the attempt and its whole
+                                   // result, except for the timings. See src/job/result_seal.h.
   14: bool too_large,              // If FAILED, true when the node is healthy but the model exceeds
                                    // its size limit.
   15: double fraction,             // The completed fraction of a fit, from 0 to 1.
   16: list<common.EpochMetrics> curve,  // A fit's learning curve so far.
   17: optional common.TrainingLog training_log,
-  18: list<Payload> payloads,      // If DONE.
-  19: i64 payloads_checksum        // Covers their fields other than `data`.
+  18: list<Payload> payloads       // If DONE.
 }
 
 /** A request to an object store that needs no credentials. It is a secret. */
@@ -216,7 +216,8 @@ struct PredictRowsResponse {
                              // every class's probability; other classifiers return only that of the
                              // predicted class. A quiet NaN marks a row whose features are too
                              // large for the model.
-  4: i64 compute_ns          // Computation time in the kernel.
+  4: i64 compute_ns,         // Computation time in the kernel.
+  5: i64 seal                // Combines the 64-bit XXH3 checksums of `classes` and `values`.
 }
 
 service NodeService {

@@ -127,7 +127,13 @@ void install_fault_hooks(std::optional<faults::FaultInjector>& injector,
   };
   worker.faults = {
       .begin = [&] { injector->begin_task(); },
-      .slowdown_delay = [&](auto compute) { return injector->slowdown_delay(compute); }};
+      .slowdown_delay = [&](auto compute) { return injector->slowdown_delay(compute); },
+      .corrupt =
+          [&](TaskResponse& response) {
+            if (const std::optional<faults::Corruption> corruption = injector->draw_corruption()) {
+              faults::corrupt(response, *corruption);
+            }
+          }};
 }
 
 int serve(ServeRequest& request) {

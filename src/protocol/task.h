@@ -140,8 +140,8 @@ struct TaskResponse {
   /// For kDone and kYielded; for kRunning, only `progress`. An output above kInlineBytesMax arrives
   /// with a digest instead of bytes.
   TaskResult result{};
-  std::uint64_t output_checksum = 0;  ///< The checksum of an inline output.
-  std::string message{};              ///< For kFailed: the reason.
+  std::uint64_t seal = 0;  ///< For kDone and kYielded: see job::seal_of().
+  std::string message{};   ///< For kFailed: the reason.
   bool too_large = false;  ///< For kFailed: the node is healthy, but too small for this job.
 };
 

@@ -1,9 +1,11 @@
 #include "wire/prediction_convert.h"
 
 #include <algorithm>
+#include <bit>
 #include <cstddef>
 #include <utility>
 
+#include "base/checksum.h"
 #include "ml/topology.h"
 #include "protocol/model_name.h"
 #include "protocol/specification_check.h"
@@ -27,6 +29,12 @@ std::int64_t nanoseconds_from(std::int64_t value, const char* field) {
     throw invalid_input(std::string(field) + " is negative");
   }
   return value;
+}
+
+/// The counterpart of job::seal_of() for online predictions, which are no tasks.
+std::int64_t seal_of_rows(const PredictRowsResponse& response) {
+  return static_cast<std::int64_t>(std::rotl(checksum(response.classes), 1) ^
+                                   checksum(response.values));
 }
 
 /// Encodes the fields that ServedModelResponse and PredictionPlan have in common.
@@ -119,10 +127,13 @@ PredictRowsResponse to_wire(Predictions&& predictions) {
   to.classes = std::move(predictions.classes);
   to.values = std::move(predictions.values);
   to.compute_ns = predictions.compute_ns;
+  to.seal = seal_of_rows(to);
   return to;
 }
 
 Predictions predictions_from(PredictRowsResponse&& response) {
+  require_input(response.seal == seal_of_rows(response),
+                "the predictions do not match their checksum");
   return {.classes = std::move(response.classes),
           .values = std::move(response.values),
           .compute_ns = nanoseconds_from(response.compute_ns, "the compute time")};
@@ -183,14 +194,12 @@ void fill_members(ModelDetails& to, std::span<const ml::MemberGroup> groups) {
 ServedModelResponse to_wire(const ServedModel& model) {
   auto to = model_fields_to_wire<ServedModelResponse>(model);
   to.has_encoder = model.has_encoder;
-  to.is_fallback = model.is_fallback;
   return to;
 }
 
 ServedModel served_model_from(ServedModelResponse&& response) {
   ServedModel to = model_fields_from(response);
   to.has_encoder = response.has_encoder;
-  to.is_fallback = response.is_fallback;
   check_served_model(to);
   return to;
 }

@@ -8,9 +8,7 @@
 
 #include <fmt/format.h>
 
-#include "base/binary_codec.h"
 #include "base/buckets.h"
-#include "base/checksum.h"
 #include "base/json_codec.h"
 #include "base/plain_text.h"
 #include "wire/prediction_convert.h"
@@ -86,10 +84,6 @@ ml::FitProgress progress_from(const TaskResponse& response) {
   progress.log.epoch_seconds = response.training_log.epoch_seconds;
   require_input(progress.log.is_valid(), "the training log is out of range");
   return progress;
-}
-
-std::int64_t checksum_of(const std::vector<gradmill::Payload>& payloads) {
-  return static_cast<std::int64_t>(checksum(encode_binary(payloads)));
 }
 
 Payload payload_to_wire(const gradmill::Payload& payload, bool is_inline) {
@@ -289,12 +283,11 @@ TaskResponse to_wire(const gradmill::TaskResponse& response) {
   to.weights = to_wire(response.weights);
   to.delta = to_wire(result.output.ref);
   to.__isset.delta_data = write_inline(result.output, to.delta_data);
-  to.delta_checksum = static_cast<std::int64_t>(response.output_checksum);
+  to.seal = static_cast<std::int64_t>(response.seal);
   for (const bool is_inline = are_inline(result.payloads);
        const gradmill::Payload& payload : result.payloads) {
     to.payloads.push_back(payload_to_wire(payload, is_inline));
   }
-  to.payloads_checksum = checksum_of(result.payloads);
   to.loss = result.loss;
   to.epochs = static_cast<std::int32_t>(result.epochs);
   to.compute_seconds = result.compute_seconds;
@@ -323,12 +316,9 @@ gradmill::TaskResponse response_from(TaskResponse&& response) {
     result.output.ref = blob_from(response.delta, "the delta");
     if (response.__isset.delta_data) {
       result.output.bytes = share_bytes(std::move(response.delta_data));
-      to.output_checksum = static_cast<std::uint64_t>(response.delta_checksum);
     }
+    to.seal = static_cast<std::uint64_t>(response.seal);
     std::ranges::transform(response.payloads, std::back_inserter(result.payloads), payload_from);
-    require_input(
-        result.payloads.empty() || checksum_of(result.payloads) == response.payloads_checksum,
-        "the payloads do not match their checksum");
     result.loss = response.loss;
     result.epochs = unsigned_from<std::uint32_t>(response.epochs, "the number of epochs");
     result.compute_seconds = response.compute_seconds;

@@ -77,8 +77,7 @@ class NodeHandler final : public wire::NodeServiceIf {
       }
       current_attempt_ = attempt.id;
       transfer_.reset();
-      return wire::to_wire(
-          with_faults(worker_.run(fence, std::move(attempt), wait_from(request.wait_ms))));
+      return wire::to_wire(worker_.run(fence, std::move(attempt), wait_from(request.wait_ms)));
     });
   }
 
@@ -86,10 +85,10 @@ class NodeHandler final : public wire::NodeServiceIf {
     gate_.check();
     response = wire::translate([&] {
       current_attempt_ = wire::task_from(request.task);
-      return wire::to_wire(with_faults(worker_.poll(wire::fence_from(request.fence),
-                                                    *current_attempt_,
-                                                    request.should_yield,
-                                                    wait_from(request.wait_ms))));
+      return wire::to_wire(worker_.poll(wire::fence_from(request.fence),
+                                        *current_attempt_,
+                                        request.should_yield,
+                                        wait_from(request.wait_ms)));
     });
   }
 
@@ -171,6 +170,9 @@ class NodeHandler final : public wire::NodeServiceIf {
       const RawRows rows = wire::rows_from(request.rows, values);
       check_call(rows, loaded->layout());
       response = wire::to_wire(loaded->predict(rows, {}));
+      if (const auto corruption = faults_ != nullptr ? faults_->draw_corruption() : std::nullopt) {
+        faults::corrupt(response.values, *corruption);
+      }
     });
   }
 
@@ -201,10 +203,6 @@ class NodeHandler final : public wire::NodeServiceIf {
           worker_.note_delivery(fence, *current_attempt_, blob.ref.digest)) {
         worker_.release(fence, *current_attempt_);
       }
-      if (bit_to_flip_) {
-        faults::flip_bit(response.data, *bit_to_flip_);
-        bit_to_flip_.reset();
-      }
     });
   }
 
@@ -228,24 +226,12 @@ class NodeHandler final : public wire::NodeServiceIf {
     });
   }
 
-  /// Applies injected corruption to an outgoing response.
-  TaskResponse with_faults(TaskResponse response) {
-    if (faults_ != nullptr && response.result.output.bytes != nullptr) {
-      const std::optional<faults::Corruption> corruption = faults_->draw_corruption();
-      if (corruption && !faults::corrupt(response, *corruption)) {
-        bit_to_flip_ = corruption->position;
-      }
-    }
-    return response;
-  }
-
   Worker& worker_;
   blob::PresignedTransfers& http_;
   ModelCache& models_;
   faults::FaultInjector* const faults_;
   std::optional<TaskId> current_attempt_;
   std::pair<Digest, ModelPtr> uploaded_model_;  // Pinned until the next prediction.
-  std::optional<double> bit_to_flip_;           // A position in the next downloaded chunk.
   const std::optional<std::string> refusal_;    // Why the peer is not authorised.
   wire::HelloGate gate_;
   rpc::BlobReceiver blob_receiver_;

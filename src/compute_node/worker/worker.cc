@@ -8,10 +8,10 @@
 
 #include <fmt/format.h>
 
-#include "base/checksum.h"
 #include "base/error.h"
 #include "base/random_id.h"
 #include "compute_node/worker/thread_group.h"
+#include "job/result_seal.h"
 #include "ml/learner.h"
 #include "ml/threads/parallel.h"
 
@@ -455,20 +455,23 @@ TaskResponse Worker::execute(Attempt& attempt, job::TaskRunner& runner) {
     attempt.response.result.progress = progress;
   };
   job::RunResult outcome = attempt.task->run(runner, {stop, attempt.yield.get_token(), publish});
-  const SharedBytes output = outcome.result.output.bytes;
-  if (output == nullptr) {
+  if (outcome.result.output.bytes == nullptr) {
     return {.task = request.id, .state = outcome.state};
   }
+  TaskResponse response = {.task = request.id,
+                           .state = outcome.state,
+                           .weights = request.input.weights.ref.digest,
+                           .result = std::move(outcome.result)};
+  response.seal = job::seal_of(response);
   if (options_.faults.slowdown_delay) {
     sleep_unless_stopped(options_.faults.slowdown_delay(TimePoint::clock::now() - start), stop);
   }
-  outcome.result.delay_seconds = to_seconds(start - accepted_at);
-  outcome.result.compute_seconds = to_seconds(TimePoint::clock::now() - start);
-  return {.task = request.id,
-          .state = outcome.state,
-          .weights = request.input.weights.ref.digest,
-          .result = std::move(outcome.result),
-          .output_checksum = output->size() <= kInlineBytesMax ? checksum(*output) : 0};
+  response.result.delay_seconds = to_seconds(start - accepted_at);
+  response.result.compute_seconds = to_seconds(TimePoint::clock::now() - start);
+  if (options_.faults.corrupt) {
+    options_.faults.corrupt(response);
+  }
+  return response;
 }
 
 }  // namespace gradmill::node

@@ -29,6 +29,8 @@ struct TaskFaults {
   std::function<void()> begin;
   /// Returns the delay to add to an attempt that has computed for `compute`.
   std::function<std::chrono::nanoseconds(std::chrono::nanoseconds compute)> slowdown_delay;
+  /// May damage a computed result, before any part of it leaves the node.
+  std::function<void(TaskResponse&)> corrupt{};
 };
 
 struct WorkerOptions {

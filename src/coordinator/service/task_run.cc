@@ -7,9 +7,9 @@
 
 #include <fmt/format.h>
 
-#include "base/checksum.h"
 #include "base/error.h"
 #include "coordinator/service/task_transfers.h"
+#include "job/result_seal.h"
 
 namespace gradmill::coordinator {
 namespace {
@@ -174,6 +174,7 @@ class AttemptDriver {
     return inputs;
   }
 
+  /// Every result and checkpoint passes here before the scheduler, the store or a bucket gets it.
   TaskResult fetch_result(const TaskResponse& response) {
     TaskResult result = response.result;
     std::uint64_t bytes = result.output.ref.bytes;
@@ -186,8 +187,8 @@ class AttemptDriver {
     } else if (bytes > task_.output_bytes_max) {  // Before it costs memory.
       defect = fmt::format(
           "sent a result of {} bytes; the task's limit is {}", bytes, task_.output_bytes_max);
-    } else if (!fetch_output(result.output, response.output_checksum)) {
-      defect = "sent a delta that does not match its checksum";
+    } else if (response.seal != job::seal_of(response) || !fetch_output(result.output)) {
+      defect = "sent a result that does not match its checksum";
     } else {
       defect = job::check_result(task_, response.state, result);
     }
@@ -210,10 +211,10 @@ class AttemptDriver {
   }
 
   /// Downloads the output unless it came inline. Returns whether it is intact.
-  bool fetch_output(Blob& output, std::uint64_t inline_checksum) {
-    if (output.bytes != nullptr) {
+  bool fetch_output(Blob& output) {
+    if (job::is_inline_output(output)) {
       output.ref.digest = {};  // An unverified digest must not reach the store.
-      return output.bytes->size() == output.ref.bytes && checksum(*output.bytes) == inline_checksum;
+      return output.bytes->size() == output.ref.bytes;
     }
     try {
       output = link_.get_blob(output.ref);

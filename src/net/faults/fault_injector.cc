@@ -104,12 +104,9 @@ std::optional<Corruption> FaultInjector::draw_corruption() {
     return std::nullopt;
   }
   ++injected_.corrupt;
-  constexpr std::array<CorruptionKind, 4> kKinds = {CorruptionKind::kFlippedBit,
-                                                    CorruptionKind::kNotFinite,
-                                                    CorruptionKind::kWrongSize,
-                                                    CorruptionKind::kStale};
-  const auto kind = static_cast<std::size_t>(draw(Stream::kKind) * kKinds.size());
-  return Corruption{kKinds.at(kind), draw(Stream::kPosition)};
+  const auto kind =
+      static_cast<int>(draw(Stream::kKind) * static_cast<int>(CorruptionKind::kCount));
+  return Corruption{static_cast<CorruptionKind>(kind), draw(Stream::kPosition)};
 }
 
 void FaultInjector::stop() {

@@ -25,6 +25,14 @@ std::optional<Diagnostic> stage_error(const Blob& output) {
              : std::optional(decode_diagnostic(stage_result(output)));
 }
 
+/// Keeps bytes without a status from being reported as an error in the user's data.
+std::string stage_output_defect(const TaskResult& result) {
+  const std::string_view output = *result.output.bytes;
+  return output.ends_with(kStageSucceeded) || output.ends_with(kStageFailed)
+             ? ""
+             : "sent a result without a status";
+}
+
 /// Unwinds a workflow that must wait for tasks.
 struct Suspension : std::exception {};
 
@@ -252,6 +260,7 @@ std::vector<StageOutput> JobStageRunner::execute(std::vector<StageCall> calls) {
                      .input = calls[n].input,
                      .rows = std::max<std::uint64_t>(1, calls[n].rows),
                      .output_bytes_max = job::kStageOutputBytesMax,
+                     .verify = stage_output_defect,
                      .items = calls[n].items,
                      .destination = calls[n].destination};
   });

@@ -15,11 +15,11 @@
 #include <spdlog/spdlog.h>
 #include <wire/coordinator_types.h>
 
-#include "base/checksum.h"
 #include "base/error.h"
 #include "compute_node/worker/worker.h"
 #include "coordinator/service/coordinator.h"
 #include "coordinator/service/memory_store.h"
+#include "job/result_seal.h"
 #include "model/formats/shard_blob.h"
 #include "sanitized.h"
 #include "wire/status_convert.h"
@@ -147,8 +147,8 @@ class InProcessLink final : public NodeLink {
         return response;
     }
     response.result.output.ref.bytes = delta.size();
-    response.output_checksum = checksum(delta);
     response.result.output.bytes = share_bytes(std::move(delta));
+    response.seal = job::seal_of(response);  // The computation itself has gone wrong.
     return response;
   }
   InProcessNode& node_;

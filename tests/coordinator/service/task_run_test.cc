@@ -13,9 +13,9 @@
 
 #include <gtest/gtest.h>
 
-#include "base/checksum.h"
 #include "base/error.h"
 #include "coordinator/service/null_link.h"
+#include "job/result_seal.h"
 
 namespace gradmill::coordinator {
 namespace {
@@ -27,13 +27,13 @@ class ScriptedTaskLink final : public NullLink {
     last_wait = wait;
     inlined += request.input.weights.bytes != nullptr ? 1 : 0;
     on_run();
-    return response;
+    return sealed_response();
   }
   TaskResponse poll_task(const TaskId& /*task*/,
                          bool yield,
                          std::chrono::milliseconds /*wait*/) override {
     on_poll(yield);
-    return response;
+    return sealed_response();
   }
   void cancel_task(const TaskId& /*task*/) override { ++cancelled; }
   void put_blob(const Blob& /*blob*/) override { on_put(); }
@@ -46,7 +46,14 @@ class ScriptedTaskLink final : public NullLink {
     transfers.push_back(request);
     return {true, transfer_failure};
   }
+  [[nodiscard]] TaskResponse sealed_response() const {
+    TaskResponse sealed = response;
+    sealed.seal = job::seal_of(response);
+    damage(sealed);
+    return sealed;
+  }
 
+  std::function<void(TaskResponse&)> damage = [](TaskResponse&) {};
   std::vector<TransferRequest> transfers;
   std::string transfer_failure;
   TaskResponse response;
@@ -104,14 +111,34 @@ TEST_F(TaskRunTest, DownloadsAndVerifiesTheOutput) {
   task_->verify = [](const TaskResult&) { return "a defect"; };
   expect_invalid("a defect");
   link_.on_get = []() -> Blob { throw invalid_input("wrong digest"); };
-  expect_invalid("sent a delta that does not match its checksum");
+  expect_invalid("sent a result that does not match its checksum");
 }
 
 TEST_F(TaskRunTest, ChecksAnInlineOutputAndIgnoresItsDigest) {
   link_.response.result.output = output_;
-  expect_invalid("sent a delta that does not match its checksum");
-  link_.response.output_checksum = checksum(*output_.bytes);
   EXPECT_EQ(run().result.output.ref, (BlobRef{{}, 16}));
+  link_.damage = [](TaskResponse& sent) { sent.result.output = make_blob(std::string(16, '\1')); };
+  expect_invalid("sent a result that does not match its checksum");
+}
+
+TEST_F(TaskRunTest, TheSealCoversEveryFieldThatAJobUses) {
+  link_.response.result.progress = {0.5, {{1, 0.1, 0.2}}, {{{1, 1, 0.3}}, {2.0}}};
+  ASSERT_EQ(run().status, AttemptStatus::kDone);
+  for (const auto& damage : std::vector<std::function<void(TaskResponse&)>>{
+           [](TaskResponse& sent) { sent.state = TaskState::kYielded; },
+           [](TaskResponse& sent) { sent.result.output.ref.digest = sha256("another"); },
+           [](TaskResponse& sent) { --sent.result.output.ref.bytes; },
+           [](TaskResponse& sent) { sent.result.payloads.emplace_back(); },
+           [](TaskResponse& sent) { sent.result.loss = 1; },
+           [](TaskResponse& sent) { sent.result.epochs = 1; },
+           [](TaskResponse& sent) { sent.result.progress.fraction = 1; },
+           [](TaskResponse& sent) { sent.result.progress.curve[0].validation_error = 0; },
+           [](TaskResponse& sent) { sent.result.progress.log.losses[0].loss = 0; },
+           [](TaskResponse& sent) { sent.result.progress.log.epoch_seconds[0] = 0; }}) {
+    link_.damage = damage;
+    expect_invalid("sent a result that does not match its checksum");
+  }
+  EXPECT_EQ(link_.fetched, 1);
 }
 
 TEST_F(TaskRunTest, RejectsAMismatchedResultWithoutDownloadingIt) {
@@ -233,7 +260,6 @@ class DirectTransferTest : public TaskRunTest, private DirectStore {
     task_->output_bytes_max = shard_.ref.bytes;
     link_.response.result = {.output = make_blob(""),
                              .payloads = {{{shard_.ref, nullptr}, {}, "md5"}}};
-    link_.response.output_checksum = checksum("");
     link_.on_get = [this] { return shard_; };
     link_.on_put = [this] { ++relayed_; };
     link_.on_run = [this] {

@@ -90,7 +90,7 @@ TEST(FaultInjector, FractionsZeroAndOneAreExact) {
     EXPECT_FALSE(injector.admit_response());
     kinds.insert(injector.draw_corruption().value().kind);
   }
-  EXPECT_EQ(kinds.size(), 4U);
+  EXPECT_EQ(kinds.size(), static_cast<std::size_t>(CorruptionKind::kCount));
   EXPECT_EQ(injector.state().injected.corrupt, 200);
 }
 
