@@ -171,3 +171,4 @@ def test_an_output_stays_out_of_its_input(place, data, output):
 def test_an_output_may_lie_beside_its_input(place):
     run(place, "job submit predict --model m@1 --data store:plain --output store:plain.csv")
     run(place, "predict m.safetensors months/old/0.csv --output months/old/out.csv")
+    run(place, "evaluate m.safetensors plain --output plain/report.html")

@@ -60,7 +60,7 @@ def test_local_and_stored_files_train_the_same_model(place):
     ):
         assert job["parameters_sha256"] == local["parameters_sha256"]
     for data in TEST, f"store:{TEST}":
-        assert "0.75" in str(place.json(f"job submit predict --model digits --data {data}"))
+        assert "0.75" in str(place.json(f"job submit predict --model digits@1 --data {data}"))
 
 
 def test_malformed_files_are_named(place):

@@ -45,7 +45,7 @@ class Files(Case):
     def test_unfetched_results_are_kept_and_limit_new_jobs(self):
         self.start("--keep-jobs", "1", "--max-unfetched", "2")
         self.train(epochs=1)
-        job = {"model": "fruit", "data_id": self.upload()}
+        job = {"model": "fruit@1", "data_id": self.upload()}
         for name, more in ("stored", {"output": "store:p.csv"}), ("first", {}), ("second", {}):
             self.finish(self.ok("POST jobs:predict", {**job, "job_id": name, **more})["job_id"])
         collected = self.client("gc", "--keep-jobs", "0")

@@ -95,7 +95,9 @@ void check_distinct_file(const std::string& option,
 
 void check_outside_directory(const std::string& path, const std::string& input) {
   std::error_code none;
-  if (!names_file(path) || is_remote_output(path) || !std::filesystem::is_directory(input, none)) {
+  const bool is_report = path.ends_with(".html");  // No command reads it as input.
+  if (!names_file(path) || is_remote_output(path) || is_report ||
+      !std::filesystem::is_directory(input, none)) {
     return;
   }
   for (const std::string& file : {path, without_links(path)}) {

@@ -84,7 +84,7 @@ std::string uncompressed_name(const std::string& path) {
 bool has_table_extension(const std::string& path) {
   return ends_with_any(uncompressed_name(to_lower_ascii(path)),
                        ".csv .tsv .psv .parquet .parq .pq .arrow .arrows .feather .jsonl .ndjson "
-                       ".xlsx");
+                       ".json .xlsx");
 }
 
 bool is_auxiliary_file(std::string_view name) {
@@ -105,6 +105,11 @@ FileKind kind_of_file(const std::string& path) {
   if (name.starts_with('.') || name.starts_with("~$")) {
     return FileKind::kOther;
   }
+  if (ends_with_any(
+          name,
+          ".log metadata.json manifest.json schema.json datapackage.json dataset_info.json")) {
+    return FileKind::kSidecar;
+  }
   if (has_table_extension(lower)) {
     return FileKind::kTable;
   }
@@ -115,12 +120,7 @@ FileKind kind_of_file(const std::string& path) {
       is_auxiliary_file(name)) {
     return FileKind::kOther;
   }
-  if (ends_with_any(
-          name,
-          ".log metadata.json manifest.json schema.json datapackage.json dataset_info.json")) {
-    return FileKind::kSidecar;
-  }
-  if (ends_with_any(name, ".txt .data .dat .tab .json")) {
+  if (ends_with_any(name, ".txt .data .dat .tab")) {
     return FileKind::kTable;
   }
   if (name.starts_with('_')) {
