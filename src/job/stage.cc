@@ -2,6 +2,7 @@
 
 #include <map>
 #include <mutex>
+#include <ranges>
 #include <utility>
 
 #include "base/error.h"
@@ -40,6 +41,12 @@ void register_stage(const std::string& name, Stage stage) {
   StageRegistry& registry = stage_registry();
   const std::lock_guard lock(registry.mutex);
   registry.stages[name] = stage;
+}
+
+std::vector<std::string> stage_names() {
+  StageRegistry& registry = stage_registry();
+  const std::lock_guard lock(registry.mutex);
+  return std::ranges::to<std::vector>(std::views::keys(registry.stages));
 }
 
 TaskInput stage_input(std::string name, std::string request, std::vector<Blob> attachments) {

@@ -32,6 +32,9 @@ using Stage = std::string (*)(const StageInput& input);
 /// Makes a stage of a higher layer available in this process. Thread-safe and idempotent.
 void register_stage(const std::string& name, Stage stage);
 
+/// Returns the names of the stages that this process can run, in ascending order. Thread-safe.
+[[nodiscard]] std::vector<std::string> stage_names();
+
 /// Returns the input of a task that runs the stage `name`. On a cluster, the attachments need
 /// digests.
 [[nodiscard]] TaskInput stage_input(std::string name,

@@ -7,6 +7,7 @@
 
 #include <gtest/gtest.h>
 
+#include "base/error.h"
 #include "job/result_seal.h"
 #include "wire/prediction_convert.h"
 

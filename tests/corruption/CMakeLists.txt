@@ -1,0 +1,3 @@
+gradmill_test(corruption_sweep_test system
+  SOURCES corrupting_executor.cc sweep_test.cc
+  LINK gradmill_coordinator gradmill_node gradmill_system)

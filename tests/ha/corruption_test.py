@@ -1,0 +1,58 @@
+"""A node that corrupts its results changes no model and no prediction.
+
+tests/corruption has the sweep of every kind of corruption over every operation.
+"""
+
+import unittest
+
+import pyarrow.csv
+from harness import Deployment
+from lake import ROUNDS, SETTINGS, Lake, orders
+from servers import MinIO, wait_until
+
+
+class CorruptingNode(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.store = cls.enterClassContext(MinIO())
+
+    def check(self, *coordinator_options):
+        cluster = self.enterContext(Deployment(environment=self.store.environment | SETTINGS))
+        self.addCleanup(lambda: print(cluster.logs()))  # Shown if the test fails.
+        lake = Lake(self.store)
+        pyarrow.csv.write_csv(orders(8000), cluster.directory / "orders.csv")
+        pyarrow.csv.write_csv(orders(20, seed=2), cluster.directory / "new.csv")
+        lake.put("orders.csv", (cluster.directory / "orders.csv").read_bytes())
+        expected = cluster.client("train", "orders.csv", *ROUNDS, "--output", "a.safetensors", at="")
+        predictions = cluster.client("predict", "a.safetensors", "new.csv", at="")["predictions"]
+
+        cluster.add_coordinator("--state-dir", "state", "--blobs", lake.url("store"),
+                                "--allow-read", lake.url("orders.csv"), *coordinator_options)
+        for _ in range(2):
+            cluster.add_node(
+                **SETTINGS, task_delay=None, slots=1, options=["--enable-fault-injection"])
+        cluster.wait_for_nodes()
+        faulty = cluster.client("node", "list")[0]["node"]
+
+        def corrupted():
+            servers = {row["server"]: row for row in cluster.client("fault", "list")}
+            return servers[faulty]["injected"]["corrupt"]
+
+        cluster.client("fault", "set", faulty, "--corrupt", 0.5)
+        job = cluster.client("train", lake.url("orders.csv"), *ROUNDS)
+        self.assertEqual(job["parameters_sha256"], expected["parameters_sha256"])
+        self.assertGreater(in_training := corrupted(), 0)
+
+        def predicts_despite_corruption():
+            online = cluster.client("predict", "orders@1", "new.csv")
+            self.assertEqual(online["predictions"], predictions)
+            return corrupted() > in_training
+
+        cluster.client("fault", "set", faulty, "--corrupt", 1)
+        wait_until(predicts_despite_corruption, "a corrupt prediction", 60)
+
+    def test_direct_transfers(self):
+        self.check()
+
+    def test_relayed_transfers(self):
+        self.check("--relay-transfers")
