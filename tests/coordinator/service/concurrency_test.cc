@@ -66,7 +66,7 @@ TEST_F(ConcurrencyTest, RegistersTheModelOnceAfterARestartDuringFinalization) {
   stopper.join();
   start_coordinator("load-balancing", {{"node", 1}});
   EXPECT_EQ(finish("slow").registered, "m@1");
-  EXPECT_THAT(coordinator_->models().details("m").errors, SizeIs(3));
+  EXPECT_THAT(coordinator_->models().details("m@1").errors, SizeIs(3));
 }
 
 TEST_F(ConcurrencyTest, ChangesAreDurableWhileManyJobsAreDeleted) {

@@ -111,7 +111,7 @@ TEST_F(DurableRegistryTest, ASuccessAndItsVersionAreOneCommit) {
   EXPECT_EQ(registry_.registered("letters", "a", kEnded), "");
   store_.commit(std::vector<Record>{records[2], records[3]});
   registry_.publish();
-  const auto version = registry_.resolve("letters");
+  const auto version = registry_.resolve("letters@1");
   EXPECT_EQ(registry_.file(version->file)->bytes, registry_.file(version->file)->bytes);
   EXPECT_EQ(version->version, 1U);
   EXPECT_EQ(registry_.registered("letters", "a", kEnded), "letters@1");
@@ -172,7 +172,7 @@ TEST_F(DurableRegistryTest, NamesTheVersionWhoseFileIsLost) {
   registry_.complete(records);
   registry_.publish();
   try {
-    static_cast<void>(registry_.file(registry_.resolve("letters")->file));
+    static_cast<void>(registry_.file(registry_.resolve("letters@1")->file));
     FAIL();
   } catch (const Error& error) {
     EXPECT_STREQ(error.what(),

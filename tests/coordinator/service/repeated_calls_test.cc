@@ -125,12 +125,12 @@ TEST_F(RepeatedCalls, DoNotDeleteANewModelWithTheSameName) {
   coordinator_->models().delete_model("m", "call");
   train("b", "m");
   coordinator_->models().delete_model("m", "call");
-  EXPECT_EQ(champion(), 2U);
+  EXPECT_EQ(coordinator_->models().versions("m").at(0).version, 2);
   restart();
   coordinator_->models().delete_model("m", "call");
-  EXPECT_EQ(champion(), 2U);
+  EXPECT_EQ(coordinator_->models().versions("m").at(0).version, 2);
   coordinator_->models().delete_version("m", 2, "call");
-  EXPECT_EQ(champion(), 2U);
+  EXPECT_EQ(coordinator_->models().versions("m").at(0).version, 2);
 }
 
 TEST_F(RepeatedCalls, DoNotUndoLaterPromotions) {
