@@ -260,7 +260,7 @@ std::unique_ptr<SqlConnection> open_backup(const DatabaseName& name) try {
   backup->check_integrity();
   const auto version = static_cast<std::int64_t>(manifest_value(*backup, "schema_version"));
   check_schema_version(name, version);
-  static_assert(kSchemaVersion == 5, "backups of released schemas must be migrated when restored");
+  static_assert(kSchemaVersion == 6, "backups of released schemas must be migrated when restored");
   if (checksum_tables(*backup) != manifest_value(*backup, "checksum")) {
     throw name.corrupt("rows are missing");
   }

@@ -11,7 +11,8 @@
 namespace gradmill::coordinator::storage {
 namespace {
 
-constexpr const char* kJobFormat = "3";
+constexpr const char* kJobFormat = "4";
+constexpr const char* kJobFormatOf04 = "3";
 
 /// Makes a specification readable. Returns the withdrawn feature that it used, if any.
 std::string remove_withdrawn_feature(nlohmann::json& specification) {
@@ -36,9 +37,10 @@ std::string remove_withdrawn_feature(nlohmann::json& specification) {
   return has_weights && plan.value("runtime", "").empty() ? "--init-from" : "";
 }
 
-/// Returns whether a job's outputs are those of a workflow, whose stages have changed.
-bool runs_workflow(const JobSpecification& specification) {
-  return specification.source() != nullptr ||
+/// Returns whether a job's outputs are those of a workflow whose stages have changed. The parts
+/// that version 0.4 has predicted may have imputed invalid values.
+bool runs_changed_workflow(const JobSpecification& specification, bool is_of_04) {
+  return (specification.source() != nullptr && !is_of_04) ||
          (specification.prediction() != nullptr && specification.prediction()->source);
 }
 
@@ -54,20 +56,22 @@ bool has_earlier_recipe(const JobSpecification& specification) {
           }));
 }
 
-void upgrade_job(SqlConnection& sql, const Document& row) try {
+void upgrade_job(SqlConnection& sql, const Document& row, bool is_of_04) try {
   nlohmann::json document = parse_json(row.content);
-  const std::string feature = remove_withdrawn_feature(document.at("specification"));
+  const std::string feature =
+      is_of_04 ? "" : remove_withdrawn_feature(document.at("specification"));
   const auto job = deserialize<JobAdded>(document.dump());
   const JobSpecification& specification = *job.definition.specification;
-  if (feature.empty() && !runs_workflow(specification) && !has_earlier_recipe(specification)) {
+  if (feature.empty() && !runs_changed_workflow(specification, is_of_04) &&
+      (is_of_04 || !has_earlier_recipe(specification))) {
     return;
   }
   auto progress = deserialize<JobProgress>(schema::kProgress.get(sql, row.name).value_or(""));
   if (!has_ended(progress.state)) {
     progress.state = JobState::kCancelled;
-    progress.end = {
-        "upgraded",
-        "gradmill 0.3 started this job, and this version cannot resume it; submit it again"};
+    progress.end = {"upgraded",
+                    std::string(is_of_04 ? "gradmill 0.4" : "gradmill 0.3") +
+                        " started this job, and this version cannot resume it; submit it again"};
     progress.ended_ms = wall_now_ms();
   }
   progress.end.resumable = false;
@@ -85,11 +89,12 @@ void upgrade_job(SqlConnection& sql, const Document& row) try {
 }  // namespace
 
 void upgrade_jobs(SqlConnection& sql) {
-  if (schema::kSettings.get(sql, "job_format") == kJobFormat) {
+  const auto format = schema::kSettings.get(sql, "job_format");
+  if (format == kJobFormat) {
     return;
   }
   for (const Document& row : schema::kJobs.select(sql, "", {})) {
-    upgrade_job(sql, row);
+    upgrade_job(sql, row, format == kJobFormatOf04);
   }
   schema::kSettings.put(sql, {"job_format", 0, kJobFormat});
 }

@@ -1,4 +1,4 @@
-// Converts the jobs that version 0.3 has stored.
+// Converts the jobs that versions 0.3 and 0.4 have stored.
 #pragma once
 
 #include "coordinator/store/sql/connection.h"

@@ -41,8 +41,11 @@ void create_tables(SqlConnection& sql) {
 /// of deletion from which it guessed a job's inputs.
 void migration_5(SqlConnection& sql) { sql.query("DELETE FROM file_names WHERE number > 0"); }
 
+/// Keeps version 0.4 away from models that it cannot read, and from runs that it would expire.
+void migration_6(SqlConnection& /*sql*/) {}
+
 // Never change a released migration; append a new one.
-constexpr std::array kMigrations = {&migration_5};
+constexpr std::array kMigrations = {&migration_5, &migration_6};
 static_assert(kOldestSchemaVersion + std::ssize(kMigrations) == kSchemaVersion);
 
 }  // namespace

@@ -40,7 +40,7 @@ inline constexpr std::array kDocumentTables = {
 
 }  // namespace schema
 
-inline constexpr std::int64_t kSchemaVersion = 5;
+inline constexpr std::int64_t kSchemaVersion = 6;
 /// That of release 0.3, the oldest that can be migrated.
 inline constexpr std::int64_t kOldestSchemaVersion = 4;
 
