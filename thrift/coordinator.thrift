@@ -533,7 +533,7 @@ struct CollectGarbageResponse {
   7: i64 stored_bytes,    // Total size of the stored blobs before the collection.
   9: list<string> versions,     // The removed versions, as MODEL@V or store:FILE@V.
   10: i64 more_versions,        // Number of removed versions that did not fit in `versions`.
-  11: optional string problem,  // Why the collection is unfinished, if that is known.
+  11: optional string problem,  // Why the collection is unfinished, or which jobs it has spared.
   8: bool unfinished      // True if the collection timed out or a removal failed. Call again.
 }
 

@@ -309,8 +309,8 @@ struct JobOutputRequest {
 
 /**
  * Actual and predicted values of the first regression target, for an evenly spaced sample of up to
- * about 1000 rows and for the rows with the most extreme residuals. Their differences are rounded
- * to two significant digits.
+ * about 1000 rows and for the rows with the most extreme residuals. Each point is the rounded mean
+ * of at least three similar rows.
  */
 struct Residuals {
   1: list<double> actual,
@@ -508,9 +508,9 @@ struct Timeline {
 struct ModelColumn {
   1: string name,
   2: string type,          // One of number, category, date, text or image.
-  3: list<string> values,  // The known categories of a categorical column.
+  3: list<string> values,  // The frequent categories of a categorical column.
   4: string typical,       // An example value, formatted as a table cell.
-  5: list<double> range    // A numeric column's minimum and maximum in the training data, if
+  5: list<double> range    // A numeric column's range in the training data, rounded outwards, if
                            // recorded.
 }
 

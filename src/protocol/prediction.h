@@ -189,7 +189,6 @@ struct ServedModel {
   std::vector<std::string> labels;  ///< By class index; empty for regression.
   PredictionLayout layout{};
   bool has_encoder = false;  ///< Whether the file has a feature encoder.
-  bool is_fallback = false;  ///< Whether it substitutes for a missing champion.
   /// If set, rows are items and `features` is 1.
   std::optional<BackboneInfo> backbone{};
   std::uint32_t positive_class = 1;  ///< See ml::Decision.
