@@ -44,6 +44,7 @@ constexpr auto kCodesWithoutCells = std::to_array<std::string_view>({"ambiguous_
                                                                      "rare_classes",
                                                                      "repeated_column_name",
                                                                      "repeated_rows",
+                                                                     "sheets_ignored",
                                                                      "skewed_shards",
                                                                      "target_leakage",
                                                                      "text_column_inferred",

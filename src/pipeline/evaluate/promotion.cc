@@ -330,9 +330,7 @@ PredictionInput read_validation_data(const std::string& path, const model::Signa
     input.items = read_texts(path, signature, {}, input.warnings);
   } else {
     input =
-        table_input(signature,
-                    table::read_table(table::list_table_files(path), input_read_options(signature)),
-                    path);
+        table_input(signature, table::read_tables({&path, 1}, input_read_options(signature)), path);
   }
   return input;
 }
