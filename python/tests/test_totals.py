@@ -78,7 +78,6 @@ def test_a_cluster_and_an_export_have_the_same_totals_and_score(cluster, strateg
     assert local["validation_error"] == pytest.approx(np.sqrt((errors**2).mean()), rel=1e-6)
     model.save(cluster.directory / "cost.onnx")
     session = onnxruntime.InferenceSession(cluster.directory / "cost.onnx")
-    types = {"tensor(float)": np.float32, "tensor(double)": np.float64}
-    feed = {x.name: table[[x.name]].to_numpy(types[x.type]) for x in session.get_inputs()}
+    feed = {"features": table[FEATURES].to_numpy(np.float32)}
     for predicted in model.predict(table[FEATURES]), session.run(None, feed)[0]:
         assert predicted.mean() == pytest.approx(table.cost.mean(), rel=0.03)
