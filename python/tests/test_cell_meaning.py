@@ -311,7 +311,7 @@ def test_a_percentage_is_a_fraction_with_and_without_an_encoder(cluster, notatio
     expected = predict_text(cluster, "0.12,1\n")[0]
     assert predict_text(cluster, "12%,1\n") == (expected, [])
     assert cluster.json(f"predict {name} new.csv")["predictions"][0]["value"] == expected
-    served = cluster.http("/api/v1/predictions", {"model": f"{name}@1", "rows": [["12%", 1], [0.12, 1]]})
+    served = cluster.http("/api/v1/predictions", {"model": name, "rows": [["12%", 1], [0.12, 1]]})
     assert served["predictions"][0] == served["predictions"][1]
 
 

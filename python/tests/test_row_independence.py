@@ -93,6 +93,15 @@ class Routes(Workspace):
     def rest_json(self, model, rows):
         return self.request(model, json.dumps({"rows": rows}), "application/json", len(rows))
 
+    def infer(self, model, rows):
+        inputs = [
+            {"name": name, "datatype": "BYTES", "shape": [len(rows), 1], "data": list(cells)}
+            for name, cells in zip(COLUMNS, zip(*rows, strict=True), strict=True)
+        ]
+        body = {"inputs": inputs, "outputs": [{"name": "predictions"}, {"name": "error"}]}
+        path = f"/v2/models/{model}/versions/1/infer"
+        return self.post(path, json.dumps(body), "application/json")["outputs"][0]["data"]
+
     def job(self, model, rows, delimiter, place=""):
         self.jobs += 1
         data, output = f"in{self.jobs}.csv", f"out{self.jobs}.csv"
@@ -177,6 +186,7 @@ def test_no_batch_changes_a_record_or_a_row_of_a_frame(routes, model):
     estimator = gradmill.load(routes.directory / f"{model}.safetensors")
     for batch in batches(random, len(rows)):
         assert routes.rest_json(model, [rows[n] for n in batch]) == [alone[n] for n in batch]
+        assert routes.infer(model, [rows[n] for n in batch]) == [alone[n] for n in batch]
         frame = pd.DataFrame([rows[n] for n in batch], columns=COLUMNS)
         expected = [in_file[n] for n in batch]
         if ERROR in expected:
@@ -242,6 +252,14 @@ def test_options_apply_to_each_row(routes):
     for part in slice(4), *(slice(n, n + 1) for n in range(4)):
         text = as_csv([changed(4, day) for day in days[part]])
         assert routes.predict("points", text, "--date-format", "%m/%d/%Y") == meant[part]
+
+
+def test_a_stored_decimal_comma_yields_to_the_delimiter_and_the_training_values(routes):
+    (routes.directory / "t.csv").write_text(as_csv(training_rows(","), ";", [*COLUMNS, "y"]))
+    routes.text("train t.csv --label y --preset fast --decimal , --output set.safetensors --local")
+    given = routes.cli("set", [changed(1, "2.125"), changed(0, "1.234")])
+    assert ERROR not in given
+    assert given == routes.cli("set", [changed(1, "2,125"), changed(0, "1234")], ";")
 
 
 def test_a_malformed_record_fails_alone(routes):

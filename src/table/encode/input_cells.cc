@@ -161,6 +161,13 @@ class NumberReader {
     }
     const char separator = text.contains(',') ? ',' : '.';
     const double fraction = parse_formatted_number(text, separator).value_or(parsed);
+    if (separator == '.' && given_.decimal == ',' && !has_points_) {
+      // The option holds, unless both the file's delimiter and the training values contradict it.
+      const double grouped = parse_formatted_number(text, ',').value_or(parsed);
+      if (!is_doubtful(grouped, false)) {
+        return grouped;
+      }
+    }
     const bool had_commas =
         !has_points_ && (header_.format.prefers_decimal_comma || unit_.decimal == ',');
     const bool is_fraction = parsed == fraction ||

@@ -372,6 +372,15 @@ class TextReader {
     return row;
   }
 
+  /// Returns whether only one of the model and the delimiter suggests decimal commas.
+  [[nodiscard]] bool has_disputed_points() const {
+    const TextFormat& format = options_.format;
+    return options_.has_independent_rows() &&
+           (format.decimal ? dialect_.delimiter == ',' && width_ > 1 &&
+                                 !std::ranges::contains(options_.explicit_options, "decimal")
+                           : !format.prefers_decimal_comma);
+  }
+
   void parse_field(std::string_view field, std::size_t column) {
     if (!file_.decimal && column < numeric_columns_.size() && numeric_columns_[column] &&
         field.find_first_of(".,") != std::string_view::npos) {
@@ -388,10 +397,8 @@ class TextReader {
     }
     const char decimal = file_.decimal.value_or('.');
     TextPool& texts = file_.table.columns[column].texts;
-    if (decimal == ',' && options_.has_independent_rows() && !options_.format.decimal &&
-        !options_.format.prefers_decimal_comma && field.contains('.') && !field.contains(',')) {
-      // The model expects points, but semicolons suggest commas. In no notation of this file, 1.234
-      // stays a literal, which makes read_feature() check it.
+    if (decimal == ',' && field.contains('.') && !field.contains(',') && has_disputed_points()) {
+      // In no notation of this file, 1.234 stays a literal, which makes read_feature() check it.
       tile_.set(column, parse_cell(field, '.', texts), field, is_ambiguous(field) ? ',' : '.');
       return;
     }
