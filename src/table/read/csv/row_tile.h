@@ -91,6 +91,8 @@ class RowTile {
   }
 
   /// Parses consecutive plain numbers, incrementing `fields`. Returns true at the end of the row.
+  /// `kSkipsAmbiguous` makes it stop before any number that may be like 1.234.
+  template <bool kSkipsAmbiguous = false>
   [[gnu::always_inline]] bool read_numbers(
       const char*& from, const char* end, char delimiter, char decimal, std::size_t& fields) {
     if (decimal == delimiter) {
@@ -105,8 +107,14 @@ class RowTile {
     bool ends_row = false;
     while (n < width && !ends_row) {
       bool fits = false;
-      PlainNumber number = read_plain_number(
-          at, end, decimal, [&](const NumberLayout& layout) { fits = layout.fits(notations[n]); });
+      bool may_be_ambiguous = true;
+      PlainNumber number = read_plain_number(at, end, decimal, [&](const NumberLayout& layout) {
+        fits = layout.fits(notations[n]);
+        may_be_ambiguous = layout.places == 3;
+      });
+      if (kSkipsAmbiguous && (may_be_ambiguous || number.end == nullptr)) {
+        break;
+      }
       if (number.end == nullptr) [[unlikely]] {
         std::tie(number, fits) = read_padded_number(at, end, decimal, notations[n]);
       }

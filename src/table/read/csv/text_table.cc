@@ -347,7 +347,9 @@ class TextReader {
     const char delimiter = dialect_.delimiter;
     std::size_t fields = delimiter == ' ' ? 0 : tile_.read_integers(at, end, delimiter);
     // 0xFF never occurs in UTF-8, so that fractions reach parse_field() until one has decided.
-    while (!tile_.read_numbers(at, end, delimiter, file_.decimal.value_or('\xFF'), fields)) {
+    while (!(tries_points_ ? tile_.read_numbers<true>(at, end, delimiter, '.', fields)
+                           : tile_.read_numbers(
+                                 at, end, delimiter, file_.decimal.value_or('\xFF'), fields))) {
       const char* const begin = at;
       std::string_view field;
       const FieldEnd how = read_field(at, end, dialect_, unquoted_, field);
@@ -399,10 +401,14 @@ class TextReader {
     TextPool& texts = file_.table.columns[column].texts;
     if (decimal == ',' && field.contains('.') && !field.contains(',') && has_disputed_points()) {
       // In no notation of this file, 1.234 stays a literal, which makes read_feature() check it.
-      tile_.set(column, parse_cell(field, '.', texts), field, is_ambiguous(field) ? ',' : '.');
+      const Cell cell = parse_cell(field, '.', texts);
+      tile_.set(column, cell, field, is_ambiguous(field) ? ',' : '.');
+      tries_points_ = tries_points_ || cell.is_number();
       return;
     }
-    tile_.set(column, parse_cell(field, decimal, texts), field, decimal);
+    const Cell cell = parse_cell(field, decimal, texts);
+    tile_.set(column, cell, field, decimal);
+    tries_points_ = tries_points_ && !(cell.is_number() && field.contains(','));
   }
 
   TextBuffer buffer_;
@@ -417,6 +423,7 @@ class TextReader {
   std::vector<bool> numeric_columns_;  // Columns whose later rows may fix the decimal separator.
   std::size_t width_ = 0;              // Expected number of fields per row.
   RowTile tile_;
+  bool tries_points_ = false;  // Whether the fast path expects disputed points. Affects only speed.
   RaggedRows ragged_;
   std::uint64_t bytes_done_ = 0;  // Bytes of the rows parsed so far.
   std::string unquoted_;
