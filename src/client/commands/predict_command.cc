@@ -76,7 +76,7 @@ class ModelRunner {
       return;
     }
     // Pin one version for all rows, even if the alias moves in the meantime.
-    model_ = resolve_served_model(link, request.model, console);
+    model_ = resolve_served_model(link, request.model);
     if (coverage_) {
       intervals_.emplace(fetch_model(link, model_.file), *coverage_);
     }
@@ -290,6 +290,7 @@ bool predict_in_place(const PredictRequest& request,
   if (!job) {
     return false;
   }
+  console.warn(job->warnings);
   const auto [written, rows] = pipeline::predict_between_buckets(
       *job, file, *resolvers.buckets, {usable_processors(), console.stop});
   show_saved_predictions(
@@ -423,7 +424,7 @@ int run(const EmbedRequest& request, CoordinatorClient& link, const Console& con
   check_prediction_output(request.output);
   if (!resolve_model_file(request.model, request.is_local, link)) {
     EmbedRequest pinned = request;
-    pinned.model = reference_of(resolve_served_model(link, request.model, console));
+    pinned.model = reference_of(resolve_served_model(link, request.model));
     if (pinned.model != request.model || has_default_place(request)) {
       show_place(request, "embedding with " + pinned.model, true, console);
     }
