@@ -53,6 +53,15 @@ def test_each_label_of_a_multi_label_model_has_its_share():
     assert shares == pytest.approx(labels.mean().to_numpy(), rel=0.01)
 
 
+def test_one_mistyped_target_does_not_shift_all_predictions():
+    table = policies(400, 9)
+    target = 50 + 10 * table.age
+    model = gradmill.AutoRegressor(learners="trees", n_estimators=2)
+    model.fit(table[FEATURES], target.mask(table.index == 7, 99_999))
+    assert "target_outlier" in [warning.code for warning in model.warnings_]
+    assert np.median(np.abs(model.predict(table[FEATURES]) - target)) < 125  # Half the shift.
+
+
 def test_weights_and_metrics_that_ask_for_other_totals_get_them():
     table = policies(1500, 6)
     rows = table[FEATURES]

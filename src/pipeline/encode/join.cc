@@ -430,11 +430,13 @@ class Join {
     }
   }
 
-  /// Class weights ask for other totals, and a loss for a median or a logarithm has none.
+  /// Class weights ask for other totals, and a loss for a median or a logarithm has none. A total
+  /// that one extreme target dominates would spread that value, often a typo, over all predictions.
   void set_target_means() {
     EnsemblePlan* const ensemble = plan_.specification.ensemble();
     if (ensemble == nullptr || !options_.class_weights.empty() ||
-        !estimates_mean(options_.metric)) {
+        !estimates_mean(options_.metric) ||
+        std::ranges::contains(plan_.schema.warnings, "target_outlier", &Diagnostic::code)) {
       return;
     }
     std::vector<double> sums(1 + ensemble->portfolio.problem().outputs);
