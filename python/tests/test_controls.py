@@ -188,6 +188,8 @@ def test_a_constraint_against_the_data_is_refused(cluster):
     assert "positive class 'dear'" in said and "--positive-class fair" in said
     said = refusal(cluster, table[[*FEATURES, "rent"]], "--monotone", "age=increasing")
     assert "'rent' clearly falls as column 'age' rises" in said
+    copied = table[FEATURES].assign(feet=table.area * 10.76, rent=table.rent)
+    assert "clearly rises" in refusal(cluster, copied, "--monotone", "area=decreasing")
 
 
 @pytest.mark.parametrize("seed", range(6))

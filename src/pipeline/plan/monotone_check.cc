@@ -106,7 +106,8 @@ class TrendSample {
       return std::nullopt;
     }
     const std::vector<double> plain = relative_ranks(values_);
-    const std::vector<double> partial = unexplained(plain);
+    const std::vector<std::vector<std::size_t>> controls = other_columns();
+    const std::vector<double> partial = unexplained(plain, controls);
     for (std::size_t k = 0; k < std::max(1U, rows_.target_count); ++k) {
       std::vector<double> targets(rows_.rows);
       for (std::size_t row = 0; row < targets.size(); ++row) {
@@ -116,8 +117,15 @@ class TrendSample {
       }
       const std::vector<double> ranks = relative_ranks(targets);
       // If the plain trend agrees, the constraint may be meant to overrule a correlated column.
-      if (clear_sign(partial, ranks) < 0 && correlation(partial, targets) < 0 &&
-          clear_sign(plain, ranks) <= 0) {
+      // If it disagrees, the constraint needs some support, because a near copy of the column
+      // leaves too little of it to measure.
+      const int trend = clear_sign(plain, ranks);
+      const bool is_opposed =
+          trend < 0
+              ? correlation(plain, targets) < 0 &&
+                    correlation(partial, unexplained(ranks, controls)) < standard_error()
+              : trend == 0 && clear_sign(partial, ranks) < 0 && correlation(partial, targets) < 0;
+      if (is_opposed) {
         return k;
       }
     }
@@ -125,9 +133,8 @@ class TrendSample {
   }
 
  private:
-  /// Returns the residuals of an additive model of the other columns, fitted by backfitting.
-  [[nodiscard]] std::vector<double> unexplained(std::vector<double> ranks) const {
-    constexpr int kSweeps = 4;
+  /// Returns the level_numbers() of each other column.
+  [[nodiscard]] std::vector<std::vector<std::size_t>> other_columns() const {
     std::vector<std::vector<std::size_t>> controls;
     for (std::size_t other = 0; other < encoder_.columns().size(); ++other) {
       const auto& input = encoder_.columns()[other].input;
@@ -141,6 +148,13 @@ class TrendSample {
                                          std::holds_alternative<table::CategoricalInput>(input)));
       }
     }
+    return controls;
+  }
+
+  /// Returns the residuals of an additive model of the `controls`, fitted by backfitting.
+  [[nodiscard]] static std::vector<double> unexplained(
+      std::vector<double> ranks, const std::vector<std::vector<std::size_t>>& controls) {
+    constexpr int kSweeps = 4;
     std::ranges::transform(ranks, ranks.begin(), [](double rank) { return rank - 0.5; });
     for (int sweep = 0; sweep < kSweeps; ++sweep) {
       for (const std::vector<std::size_t>& levels : controls) {
@@ -170,18 +184,21 @@ class TrendSample {
     return variances > kRounding ? covariance(a, b) / std::sqrt(variances) : 0;
   }
 
+  /// Returns that of a correlation near zero, with Kish's effective sample size.
+  [[nodiscard]] double standard_error() const {
+    return std::sqrt(mean([&](std::size_t row) { return weights_[row]; }) /
+                     std::accumulate(weights_.begin(), weights_.end(), 0.0));
+  }
+
   /// Returns the sign of a correlation with ranks, or 0 unless it is both significant and strong.
   [[nodiscard]] int clear_sign(std::span<const double> values,
                                std::span<const double> ranks) const {
     constexpr double kStandardErrors = 4;
     constexpr double kStrengthMin = 0.15;  // For two classes, about an AUC of 0.575.
     const double found = correlation(values, ranks);
-    const double effective_rows = std::accumulate(weights_.begin(), weights_.end(), 0.0) /
-                                  mean([&](std::size_t row) { return weights_[row]; });
     // Ties limit the correlation, most of all those of a rare class.
     const double attainable = std::sqrt(12 * covariance(ranks, ranks));
-    if (std::abs(found) <
-        std::max(kStandardErrors / std::sqrt(effective_rows), kStrengthMin * attainable)) {
+    if (std::abs(found) < std::max(kStandardErrors * standard_error(), kStrengthMin * attainable)) {
       return 0;
     }
     return found < 0 ? -1 : 1;
