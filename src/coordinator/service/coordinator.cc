@@ -23,7 +23,7 @@ SchedulerOptions scheduler_options(const CoordinatorOptions& options,
   all.scheduling = state.scheduling;
   all.has_version = [&models](
                         const std::string& model, const std::string& job, std::int64_t ended_ms) {
-    return models.registry()->version_by(model, job, ended_ms).has_value();
+    return !models.registered(model, job, ended_ms).empty();
   };
   return all;
 }
