@@ -2,6 +2,7 @@
 
 import inspect
 import os
+import subprocess
 from collections.abc import Callable, Mapping, Set
 from datetime import timedelta
 from numbers import Integral, Real
@@ -14,6 +15,7 @@ from sklearn.utils import check_random_state
 from gradmill import _core
 from gradmill._cluster import BaseClient
 from gradmill._diagnostics import parameter_name
+from gradmill._programs import program_path
 
 _Estimator = TypeVar("_Estimator", bound=BaseEstimator)
 
@@ -105,6 +107,18 @@ def option_values(parameters: Mapping[str, Any]) -> dict[str, str]:
         for name, option in _OPTIONS.items()
         if given.get(name) is not None
     }
+
+
+def check_model_name(model: str | os.PathLike[str]) -> None:
+    """Raise ValueError if a bare name could mean both a file and another registered model.
+
+    A local fit knows no cluster, so it asks the command, which finds one as usual.
+    """
+    if isinstance(model, str) and os.sep not in model and not model.endswith(".safetensors"):
+        command = [program_path("client"), "model", "show", "--", model]
+        done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True)
+        if done.returncode in (2, 4):  # The name is ambiguous, or the cluster does not respond.
+            raise ValueError("recipe_from: " + done.stderr.strip().partition(": ")[2])
 
 
 def option_text(kind: _core.OptionType, value: Any) -> str:

@@ -100,6 +100,25 @@ def test_a_bare_name_works_only_while_the_file_is_the_champion(work):
     work.cli("predict one one.csv")
 
 
+def test_neither_a_local_fit_nor_a_stopped_cluster_hides_the_champion(work, monkeypatch):
+    work.table("old")
+    work.train("old", "price")
+    work.table("old", seed=1)
+    work.train("old", "price")
+    monkeypatch.chdir(work.directory)
+    monkeypatch.setenv("GRADMILL_COORDINATOR", work.addresses)
+    with pytest.raises(ValueError, match="write old.safetensors or old@champion"):
+        gradmill.AutoRegressor(recipe_from="old").fit("old.csv", "price")
+    gradmill.AutoRegressor(recipe_from="old.safetensors").fit("old.csv", "price")
+
+    monkeypatch.delitem(work.environment, "GRADMILL_COORDINATOR")
+    home = {"XDG_STATE_HOME": "stopped", "XDG_CONFIG_HOME": "stopped"}
+    home = {name: str(work.directory / place) for name, place in home.items()}
+    assert work.run("gradmill", "predict", "old", "old.csv", **home).returncode == 0
+    (work.directory / "stopped/gradmill/local-nodes").mkdir(parents=True)
+    assert "old@champion" in work.run("gradmill", "predict", "old", "old.csv", **home).stderr
+
+
 def test_a_bare_name_is_not_guessed(work):
     work.table("two")
     work.train("two", "price", "--local")
@@ -161,6 +180,7 @@ def test_the_coordinator_names_the_models_of_stored_data(work):
     assert registered in (["stored@1", "stored-rent@1"], ["stored-price@1", "stored@1"])
     output = work.cli(f"train store:stored.csv {TARGETS['sold']} {QUICK}")
     assert "registered as stored-sold@1; model saved to stored-sold.safetensors" in output
+    assert not set(jobs) & set(work.client("gc", "--keep-jobs", 0, "--dry-run")["jobs"])
 
 
 def test_a_chosen_file_keeps_a_model_with_another_target(work):

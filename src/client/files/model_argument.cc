@@ -5,6 +5,7 @@
 
 #include <fmt/core.h>
 
+#include "base/environment.h"
 #include "base/error.h"
 #include "base/mapped_file.h"
 #include "base/plain_text.h"
@@ -80,6 +81,19 @@ bool holds_champion(const std::string& path, const std::string& name, Coordinato
       name + '@' + std::string(kChampion));
 }
 
+/// Returns whether a `gradmill up` of this account, which the command does not use, may have
+/// registered the file at `path`.
+bool may_be_in_unused_registry(const std::string& path) {
+  const std::optional<std::string> home = xdg_directory("XDG_STATE_HOME", ".local/state");
+  std::error_code failure;
+  if (environment_variable("GRADMILL_COORDINATOR") || !home ||
+      !std::filesystem::exists(*home + "/gradmill/local-nodes", failure)) {
+    return false;
+  }
+  const std::optional<formats::ModelFile> model = read_unless_damaged(path);
+  return model && !model->metadata_value("job").empty();
+}
+
 }  // namespace
 
 ModelArgument resolve_model_argument(const std::string& name,
@@ -99,6 +113,13 @@ ModelArgument resolve_model_argument(const std::string& name,
     throw Error(ErrorCode::kNotFound,
                 "there is no model file " + quoted_name(name) +
                     "; a registered model needs gradmill up, a login or --coordinator HOST:PORT");
+  }
+  if (file && is_local && is_reference && may_be_in_unused_registry(*file)) {
+    throw exchange::ambiguous_model(name,
+                                    "the file was also registered, and without the cluster its "
+                                    "champion is unknown",
+                                    exchange::exact_path(*file),
+                                    name + '@' + std::string(kChampion));
   }
   if (!file || is_local || !is_reference) {
     return {file};
