@@ -90,6 +90,14 @@ def test_a_doubtful_file_stops_the_command(place, name, content):
     assert f"/{name}" in place.error(f"train {name}-d")
 
 
+def test_unclear_roles_are_refused_or_named(place):
+    write(place, {"pair/loans_train.csv": CSV, "pair/loans-test.csv": CSV})
+    assert "loans-test.csv" in place.error("train pair")
+    write(place, dict.fromkeys(["p/expired.csv", "p/valid_ones.csv", "p/_2024/a.csv"], CSV))
+    output = run(place, f"train p {SMALL} --local")
+    assert "'valid_ones.csv' is validation data" in output and "p/_2024/" in output
+
+
 def test_splits_that_are_not_read_are_named(place):
     names = "Train1.csv", "trainingData.csv", "val.csv", "test.csv", "sample_submission.csv"
     write(place, {f"split/{name}": CSV for name in names})
@@ -110,7 +118,7 @@ def test_lakehouse_tables_are_refused(place, kind, log):
     parts = [f"{kind}/t/data/day=1/{n}.parquet" for n in range(2)]
     write(place, {f"{kind}/t/{log}": b"{}"} | dict.fromkeys(parts, PARQUET))
     run(place, f"file put --recursive {kind} {kind}")
-    commands = [f"train {' '.join(parts)} --local"]
+    commands = [f"{verb} {' '.join(parts)} --local" for verb in ("train", "predict m.safetensors")]
     for path in kind, f"{kind}/t", f"{kind}/t/data/day=1":
         commands += [f"describe {path}", f"describe store:{path}", f"train store:{path}"]
     for command in commands:

@@ -1,6 +1,7 @@
 #include "pipeline/plan/table_plan.h"
 
 #include <algorithm>
+#include <filesystem>
 #include <numeric>
 
 #include <fmt/core.h>
@@ -149,6 +150,19 @@ void describe_table(Planning& planning, const model::Rows& labelled, TrainingPla
 }
 
 void add_table_notes(Planning& planning) {
+  // Beside files that are not named as training data, valid_permits.csv may be just one of them.
+  const auto has_word = [](const std::vector<std::string>& files, std::string_view word) {
+    return !files.empty() &&
+           std::filesystem::path(files.front()).filename().string().starts_with(word);
+  };
+  if (const DataFiles& files = planning.facts.files;
+      has_word(files.validation, "valid") && !has_word(files.training, "train")) {
+    planning.note(
+        {.code = "validation_files",
+         .message = formats::in_quotes(
+                        std::filesystem::path(files.validation.front()).filename().string()) +
+                    " is validation data, so the model is not trained on it"});
+  }
   if (!planning.facts.files.ignored.empty()) {
     planning.note(ignored_files_note(planning.facts.files.ignored));
   }

@@ -60,9 +60,38 @@ bool names_data_file(const std::string& path, const std::string& file) {
          std::filesystem::equivalent(path, file, failure);
 }
 
+/// Returns whether a part of a file's name after a separator satisfies `has_role`.
+bool has_later_word(const std::string& file, bool (*has_role)(const std::string&)) {
+  const std::string name = std::filesystem::path(file).filename();
+  for (std::size_t at = 0; (at = name.find_first_of("_-. ", at)) != std::string::npos;) {
+    if (has_role(name.substr(++at))) {
+      return true;
+    }
+  }
+  return false;
+}
+
+/// Rejects a pair such as loans_train.csv and loans_test.csv, which is probably a split.
+void refuse_unclear_split(std::span<const std::string> files) {
+  const auto training = std::ranges::find_if(
+      files, [](const std::string& file) { return has_later_word(file, is_training_name); });
+  const auto other = std::ranges::find_if(
+      files, [](const std::string& file) { return has_later_word(file, is_held_out_name); });
+  if (training != files.end() && other != files.end() && training != other) {
+    throw invalid_input(
+        fmt::format("{}: could be training data or not, beside {}; name the files to read instead "
+                    "of their directory",
+                    plain_line(*other),
+                    plain_line(*training)));
+  }
+}
+
 void add_directory(table::TableListing listing, const std::string& validation, DataFiles& files) {
   const auto training = std::ranges::find_if(listing.files, is_training_name);
   const bool has_roles = training != listing.files.end();
+  if (!has_roles) {
+    refuse_unclear_split(listing.files);
+  }
   for (const std::string& file : listing.files) {
     if (is_validation_name(file) || (has_roles && starts_with_word(file, {"val"}))) {
       (validation.empty() ? files.validation : files.ignored).push_back(file);
@@ -112,8 +141,9 @@ DataFiles find_data_files(const DataPaths& paths, const FileSystemOf& files_of) 
     }
   }
   if (files.training.empty()) {
-    throw invalid_input(paths.training.front() +
-                        ": contains only validation files; add a training file");
+    throw invalid_input(
+        paths.training.front() + ": contains only validation files; add a training file" +
+        (files.ignored.empty() ? "" : ", or name " + plain_line(files.ignored.front())));
   }
   std::vector<std::string> named = paths.training;
   if (!paths.validation.empty()) {

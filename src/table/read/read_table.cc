@@ -8,6 +8,7 @@
 #include "table/read/byte_input.h"
 #include "table/read/formats/file_format.h"
 #include "table/read/join_files.h"
+#include "table/read/lakehouse.h"
 #include "table/read/partitions.h"
 
 namespace gradmill::table {
@@ -62,6 +63,9 @@ Table read_tables(std::span<const std::string> paths,
   TableListing all;
   for (const std::string& path : paths) {
     const TableListing listing = list_tables(path);
+    if (paths.size() > 1) {  // A shell pattern such as orders/*.parquet stands for the directory.
+      refuse_local_lakehouse_above(std::filesystem::path(path).parent_path(), listing.files);
+    }
     all.files.append_range(listing.files);
     all.ignored.append_range(listing.ignored);
   }

@@ -82,7 +82,8 @@ TableListing find_candidates(const std::string& root, const FileSystem& files) {
       const bool is_partition = is_directory && is_partition_name(entry_name(entry));
       if (is_partition) {
         pending.push_back(entry);
-      } else if (is_directory && !is_hidden_directory(entry) && may_hold_table(entry, files)) {
+      } else if (is_directory && !entry_name(entry).starts_with('.') &&
+                 entry_name(entry) != "_spark_metadata" && may_hold_table(entry, files)) {
         found.ignored.push_back(entry + '/');
       }
       // In a store or a bucket, one name can be both a file and a directory.
