@@ -70,7 +70,7 @@ function Header({ part }: { part: string }) {
           {user} ({role}) <button onClick={() => act(() => unwrap(api.DELETE("/api/v1/session")))}>Sign out</button>
         </span>
       ) : (
-        role && <span class="who">No users: anyone who can open this page has full access.</span>
+        role && <span class="who">No users, so there is no sign-in.</span>
       )}
     </header>
   );

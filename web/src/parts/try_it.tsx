@@ -63,7 +63,7 @@ function CategoryField({ name, values, value, onChange }: CategoryProps) {
       <Select
         name={name}
         value={isTyped ? "" : value}
-        options={[...values, ["", "(other or missing)"]]}
+        options={[...values, ["", "Other…"]]}
         onChange={(chosen) => {
           setIsTyped(!chosen);
           onChange(chosen);
@@ -72,7 +72,7 @@ function CategoryField({ name, values, value, onChange }: CategoryProps) {
       {isTyped && (
         <input
           aria-label="Other value"
-          placeholder="missing"
+          placeholder="type a value, or leave it missing"
           value={value}
           onInput={(event) => onChange(event.currentTarget.value)}
         />
