@@ -96,6 +96,8 @@ class Model {
   [[nodiscard]] std::vector<std::string> input_names() const;
   /// Returns the input_names() that predictions depend on, sorted by name.
   [[nodiscard]] std::vector<std::string> used_input_names() const;
+  /// Returns the used_input_names() for which the model has learnt what a missing value means.
+  [[nodiscard]] std::vector<std::string> optional_input_names() const;
   /// Returns the name of the only used column if it is free text and the model has no backbone, or
   /// else an empty string.
   [[nodiscard]] std::string sole_text_column() const;

@@ -22,8 +22,14 @@ from gradmill._display import ModelDisplay
 from gradmill._items import is_item_list, read_items
 from gradmill._leaderboard import Leaderboard
 from gradmill._progress import progress_bar
-from gradmill._recipe import RECIPE_CONSTRAINTS, engine_seed, option_text, option_values
-from gradmill._tables import Table, is_path
+from gradmill._recipe import (
+    RECIPE_CONSTRAINTS,
+    check_model_name,
+    engine_seed,
+    option_text,
+    option_values,
+)
+from gradmill._tables import Table, complete_records, is_path, is_record_list
 from gradmill._threads import thread_count
 
 
@@ -389,6 +395,8 @@ class AutoEstimator(ModelDisplay, BaseEstimator, ABC):
 
     def _option_values(self, table: Table | None, is_text_list: bool) -> dict[str, str]:
         parameters = self.get_params(deep=False)
+        if self.cluster is None and parameters["recipe_from"] is not None:
+            check_model_name(parameters["recipe_from"])
         parameters["ignored_features"] = _select_columns(self.ignored_features, table) or None
         for name in ("group_column", "time_column"):
             if parameters.get(name) is not None:
@@ -446,6 +454,8 @@ class AutoEstimator(ModelDisplay, BaseEstimator, ABC):
     def _read_input(self, X: Any) -> Table:
         """Read rows for the fitted model."""
         model = self._fitted_model()
+        if is_record_list(X) and model.has_column_names:
+            X = complete_records(X, model)
         table = self._read(X, model.sole_text_column)
         if model.backbone or not is_item_list(X):
             self._match_columns(table, self.n_features_in_, model.has_column_names)

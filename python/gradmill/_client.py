@@ -25,6 +25,7 @@ from gradmill._diagnostics import (
     warn_row_errors,
 )
 from gradmill._items import has_image_arrays, is_item_list, read_items
+from gradmill._tables import is_record_list
 
 # Methods import the estimators on demand, because scikit-learn is slow to load.
 if TYPE_CHECKING:
@@ -391,7 +392,7 @@ class Client(BaseClient):
         table.is_needed = is_needed
         # As for a CSV file, the engine would take a surplus unnamed column for the target.
         is_unnamed = table.names is None or is_item_list(X)
-        if is_unnamed and isinstance(model := load_model(), AutoEstimator):
+        if (is_unnamed or is_record_list(X)) and isinstance(model := load_model(), AutoEstimator):
             table = model._read_input(X)
         return table.to_dataset()
 

@@ -199,6 +199,9 @@ class Model:
     def used_input_names(self) -> list[str]: ...
 
     @property
+    def optional_input_names(self) -> list[str]: ...
+
+    @property
     def sole_text_column(self) -> str: ...
 
     @property

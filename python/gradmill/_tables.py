@@ -25,6 +25,33 @@ def is_path(value: Any) -> bool:
     return isinstance(value, str | os.PathLike)
 
 
+def is_record_list(value: Any) -> bool:
+    """Return whether an argument has a dict per row."""
+    return isinstance(value, Sequence) and len(value) > 0 and isinstance(value[0], Mapping)
+
+
+def complete_records(records: Sequence[Any], model: _core.Model) -> list[Any]:
+    """Give the records to predict every key that `model` reads, by the rule for JSON Lines.
+
+    Raise ValueError if a record lacks a key that was never missing in training, or lacks one and
+    has an unknown key, which may be a typo.
+    """
+    used, optional = set(model.used_input_names), set(model.optional_input_names)
+    known = {*model.input_names, *model.target_names}
+    completed = list(records)
+    for index, record in enumerate(records):
+        if isinstance(record, Mapping) and (absent := used - record.keys()):
+            unknown = next((key for key in record if key not in known), None)
+            if unknown is not None or absent - optional:
+                typo = "" if unknown is None else f", but the unknown key {unknown!r}"
+                raise ValueError(
+                    f"the row at index {index} has no key {min(absent - optional or absent)!r}"
+                    f"{typo}; use None for a missing value"
+                )
+            completed[index] = {**record, **dict.fromkeys(sorted(absent))}
+    return completed
+
+
 @dataclass
 class Table:
     """A table from the user. Its columns are decoded lazily, so it can be converted only once."""
@@ -49,7 +76,7 @@ class Table:
             table = _read_sparse(X)
         elif isinstance(X, dict):
             raise TypeError("X is a dict; pass a list with one dict per row, or a data frame")
-        elif isinstance(X, Sequence) and len(X) > 0 and isinstance(X[0], Mapping):
+        elif is_record_list(X):
             table = _read_records(X)
         else:
             matrix = check_array(X, dtype=None, ensure_all_finite=False, input_name="X")

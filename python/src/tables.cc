@@ -151,6 +151,7 @@ void bind_model(nb::module_& module) {
       .def_prop_ro("target_labels", &Model::target_labels)
       .def_prop_ro("input_names", &Model::input_names)
       .def_prop_ro("used_input_names", &Model::used_input_names)
+      .def_prop_ro("optional_input_names", &Model::optional_input_names)
       .def_prop_ro("sole_text_column", &Model::sole_text_column)
       .def_prop_ro("target_names", &Model::target_names)
       .def_prop_ro("has_column_names", &Model::has_column_names)

@@ -196,6 +196,69 @@ def test_no_batch_changes_a_record_or_a_row_of_a_frame(routes, model):
             assert list(estimator.predict(frame[[v is not ERROR for v in expected]])) == usable
 
 
+def test_no_batch_changes_a_record_with_absent_keys(routes):
+    """Only debt and day had missing values in training."""
+    random = Random(1)
+    whole = dict(zip(COLUMNS, PLAIN, strict=True))
+    estimator = gradmill.load(routes.directory / "points.safetensors")
+
+    def without(*keys, **more):
+        return {key: value for key, value in whole.items() if key not in keys} | more
+
+    def in_file(records):
+        (routes.directory / "new.jsonl").write_text("".join(json.dumps(r) + "\n" for r in records))
+        done = routes.run("gradmill", "predict", "points.safetensors", "new.jsonl", "--format=json")
+        if done.returncode != 0:
+            assert "has no key" in done.stderr
+            return [ERROR] * len(records)
+        return values_of(json.loads(done.stdout))
+
+    records = [whole, without(id=7), without("debt"), without("rate"), without("debt", Debt=1)]
+    plain, imputed = routes.cli("points", [PLAIN, changed(0, "")])
+    expected = [plain, plain, imputed, ERROR, ERROR]
+    for batch in [*([n] for n in range(5)), *(random.sample(range(5), 3) for _ in range(6))]:
+        rows, wanted = [records[n] for n in batch], [expected[n] for n in batch]
+        assert in_file(rows) == wanted
+        if ERROR in wanted:
+            with pytest.raises(ValueError, match=f"at index {wanted.index(ERROR)} has no key"):
+                estimator.predict(rows)
+        else:
+            assert list(estimator.predict(rows)) == wanted
+
+
+def test_failed_formulas_and_grouped_thousands_are_not_guessed(routes):
+    assert routes.cli("points", [changed(1, "#DIV/0!"), changed(1, "#N/A")])[0] is ERROR
+    assert routes.rest_json("points", [changed(1, "#VALUE!")]) == [ERROR]
+    assert routes.cli("points", [changed(1, "#N/A")]) == routes.cli("points", [changed(1, "")])
+    assert routes.cli("points", [changed(0, "95,000")], ";") == [ERROR]
+
+
+def test_new_product_codes_with_letters_are_predicted():
+    codes = [f"{20_000 + n}{'ABCD'[n % 4] if n < 4 else ''}" for n in range(60)] * 4
+    frame = pd.DataFrame({"code": codes, "size": range(240)})
+    model = gradmill.AutoRegressor(preset="fast", epochs=1).fit(frame, frame["size"])
+    assert len(model.predict(pd.DataFrame({"code": ["84913E"], "size": [7]}))) == 1
+
+
+def test_every_score_leaves_out_the_rows_with_errors(routes):
+    rows = [[n % 10, "ab"[n % 10 >= 5]] for n in range(200)]
+    (routes.directory / "ab.csv").write_text(as_csv(rows, header=["x", "y"]))
+    (routes.directory / "dirty.csv").write_text(as_csv([*rows[:5], ["5 EUR", "a"]], header="xy"))
+    routes.text("train ab.csv --learners trees --members 2 --model ab")
+    assert routes.json("predict ab@1 dirty.csv --labelled")["accuracy"] == 1
+    routes.text("job submit predict --model ab@1 --data dirty.csv --labelled --id scored")
+    assert routes.json("job show scored")["accuracy"] == 1
+
+
+def test_a_csv_response_has_the_error_in_its_row(routes):
+    url = f"http://127.0.0.1:{routes.coordinators[0].http_port}/api/v1/predictions?model=points@1"
+    body = as_csv([PLAIN, changed(0, "95000 EUR")]).encode()
+    request = urllib.request.Request(url, body, {"Content-Type": "text/csv", "Accept": "text/csv"})
+    with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request) as response:
+        good, bad = csv.DictReader(response.read().decode("utf-8-sig").splitlines())
+    assert good["error"] == "" and "95000 EUR" in bad["error"]
+
+
 def test_only_markers_of_training_or_of_the_option_are_missing(routes):
     cells = ["", "NA", STRAY, "unknown", "95000 EUR"]
     rows = [changed(0, cell) for cell in cells]

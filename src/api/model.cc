@@ -261,6 +261,11 @@ std::vector<std::string> Model::used_input_names() const {
   return {names.begin(), names.end()};
 }
 
+std::vector<std::string> Model::optional_input_names() const {
+  const std::set<std::string> names = impl_->loaded->signature().optional_columns();
+  return {names.begin(), names.end()};
+}
+
 std::string Model::sole_text_column() const {
   return impl_->loaded->signature().sole_text_column();
 }

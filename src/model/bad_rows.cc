@@ -54,7 +54,12 @@ std::string expected_values(const std::string& text,
   if (!symbol.empty() && symbol != table::kMagnitudeUnit) {
     return "numbers in " + formats::in_quotes(symbol);
   }
-  return text.contains('%') ? "numbers without a percent sign" : "numbers";
+  if (text.contains('%')) {
+    return "numbers without a percent sign";
+  }
+  return input.allows_invalid_text
+             ? "numbers; if the column holds codes, train with it as a category"
+             : "numbers";
 }
 
 /// Returns the error for a cell that is not is_usable_cell().

@@ -357,6 +357,19 @@ std::set<std::string> Signature::used_columns() const {
   return names;
 }
 
+std::set<std::string> Signature::optional_columns() const {
+  std::set<std::string> names;
+  for (const table::EncodedColumn& column : encoder.columns()) {
+    const auto* const number = std::get_if<table::NumericInput>(&column.input);
+    const auto* const category = std::get_if<table::CategoricalInput>(&column.input);
+    if (number != nullptr ? number->has_missing_indicator
+                          : category == nullptr || category->has_others) {
+      names.insert(column.name);
+    }
+  }
+  return names;
+}
+
 std::string Signature::sole_text_column() const {
   const std::vector<table::EncodedColumn>& columns = encoder.columns();
   return columns.size() == 1 && std::holds_alternative<table::NgramInput>(columns.front().input)

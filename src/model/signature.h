@@ -44,6 +44,8 @@ struct Signature {
   }
   /// Returns the names of the columns that predictions depend on.
   [[nodiscard]] std::set<std::string> used_columns() const;
+  /// Returns the used_columns() for which the model has learnt what a missing value means.
+  [[nodiscard]] std::set<std::string> optional_columns() const;
   /// Returns the name of the model's only input if that is a text encoded as n-grams, or else "".
   [[nodiscard]] std::string sole_text_column() const;
 

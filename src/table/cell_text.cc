@@ -161,7 +161,8 @@ bool is_formula(std::string_view text) {
   const auto precedes_text = [&](std::string_view sign) {
     return text.size() > sign.size() && text.starts_with(sign);
   };
-  return std::ranges::any_of(kSigns, precedes_text) && !is_numeric_field(text);
+  const bool is_phone_number = text.starts_with('+') && text.contains(' ');
+  return std::ranges::any_of(kSigns, precedes_text) && (is_phone_number || !is_numeric_field(text));
 }
 
 }  // namespace

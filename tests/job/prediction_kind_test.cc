@@ -90,7 +90,7 @@ TEST_F(BatchPrediction, KeepsRowOrderAndAppliesLabelsAndMarks) {
   EXPECT_EQ(kind->task_name({1, 2}), "the batch of rows 4 to 5");
   predict_rest_backwards();
   EXPECT_EQ(predicted(), "01010-0");
-  EXPECT_EQ(outcome.value().message, "all 7 rows predicted; 66.67 % match their labels");
+  EXPECT_EQ(outcome.value().message, "all 7 rows predicted; 80.00 % match their labels");
 }
 
 TEST_F(BatchPrediction, CommitsPeriodicallyAndResumesAfterTheDurableRows) {

@@ -54,6 +54,8 @@ class Pretrained(Case):
         self.assertEqual(labels(response), [*COLOURS, None] * 5)
         self.assertEqual(list(response["predictions"][3]), ["error"])
         self.assertEqual(labels(self.predict("text", [{"text": "we love you"}, ["awful"]])), ["POSITIVE", "NEGATIVE"])
+        mixed = self.predict("text", [{"text": "we love you"}, {"txt": "awful"}, {"text": 7}])
+        self.assertEqual(labels(mixed), ["POSITIVE", None, None])
         self.refused(400, "base64", "POST predictions", {"model": "image", "rows": [{"image": "photo.jpg"}]})
         self.refused(400, "no column 'text'", "POST predictions", {"model": "text", "rows": rows})
         self.refused(415, "does not take images", "POST predictions?model=text", self.images[0], PNG)
@@ -140,7 +142,7 @@ class Pretrained(Case):
         self.ok("PUT files/colours%2Fgreen%2F0.png", self.images[0])
         self.ok("PUT files/colours%2Fred%2F0.png", b"corrupt")
         job = self.run_job(job_id="j", model="colours", data_id="store:colours/", labelled=True, limit=25, batch_size=4)
-        self.assertEqual([job["prediction"][key] for key in ("rows", "misclassified", "batch_size")], [25, 2, 4])
+        self.assertEqual([job["prediction"][key] for key in ("rows", "misclassified", "batch_size")], [25, 1, 4])
         page = self.ok("GET jobs/j/items?misclassified=true&limit=1")
         self.assertEqual([(item["row"], item["name"], item["label"], item["actual"]) for item in page["items"]],
                          [(10, "colours/green/0.png", "red", "green")])

@@ -260,7 +260,8 @@ class HandlerFactory final : public wire::NodeServiceIfFactory {
   [[nodiscard]] std::optional<std::string> refusal(
       const apache::thrift::TConnectionInfo& connection) const {
     if (same_account_only_ && !rpc::is_same_account(connection)) {
-      return "the node accepts requests only from its own local account (--same-account-only)";
+      return "the node accepts requests only from its own local account; others need TLS or "
+             "--insecure";
     }
     const std::optional<rpc::PeerIdentity> peer = rpc::peer_of(connection);
     const std::string name = peer ? peer->name : std::string();

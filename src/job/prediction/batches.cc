@@ -54,7 +54,8 @@ void merge_row(const PredictionPlan& plan,
     ++merged.unlabelled;
   } else if (plan.labelled) {
     const std::optional<RowPrediction> prediction = all.view(plan.model.layout).at(row);
-    merged.misclassified += prediction && prediction->index == label ? 0U : 1U;
+    merged.unlabelled += prediction ? 0U : 1U;  // As in an evaluation, it is not scored.
+    merged.misclassified += prediction && prediction->index != label ? 1U : 0U;
   }
 }
 

@@ -123,8 +123,10 @@ void score_predictions(ml::Scores& scores,
   const model::Rows& rows = truth.rows;
   auto n = static_cast<std::size_t>(std::ranges::lower_bound(rows, first_row) - rows.begin());
   for (; n < rows.size() && rows[n] - first_row < predictions.rows(); ++n) {
-    if (const double weight = truth.weights.empty() ? 1 : truth.weights[rows[n]]; weight > 0) {
-      model::add_score(scores, truth.values, n, predictions.at(rows[n] - first_row), weight);
+    const std::optional<RowPrediction> prediction = predictions.at(rows[n] - first_row);
+    if (const double weight = truth.weights.empty() ? 1 : truth.weights[rows[n]];
+        weight > 0 && prediction) {
+      model::add_score(scores, truth.values, n, prediction, weight);
     }
   }
 }

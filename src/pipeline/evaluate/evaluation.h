@@ -41,7 +41,7 @@ struct GroundTruth {
 [[nodiscard]] Diagnostic unweighted_warning(const std::string& column);
 
 /// Adds the predictions for the rows from `first_row` on to `scores`. A row without a prediction
-/// counts as an error in classification, and is skipped in regression.
+/// is skipped.
 void score_predictions(ml::Scores& scores,
                        const GroundTruth& truth,
                        std::size_t first_row,

@@ -136,6 +136,9 @@ std::vector<OutputColumn> output_columns(const OutputNames& names,
     add_text_columns(names, options, columns);
   } else if (options.format == OutputFormat::kAppendedCsv) {
     add_appended_columns(names, options, columns);
+    if (has_errors) {
+      columns.push_back({"error", ColumnKind::kError});
+    }
   } else {
     add_table_columns(names, options, has_errors, columns);
   }

@@ -102,6 +102,9 @@ table::ReadOptions input_read_options(const model::Signature& signature,
   reading.on_bad_rows = table::OnBadRows::kKeep;
   if (header.has_header) {  // Otherwise, columns are matched by position.
     std::set<std::string>& needed = reading.needed.emplace(signature.used_columns());
+    for (const auto optional = signature.optional_columns(); const std::string& name : needed) {
+      reading.record_keys[name] = optional.contains(name);
+    }
     for (const auto* const names : {&header.targets, &header.identifiers, &keep}) {
       needed.insert(names->begin(), names->end());
     }

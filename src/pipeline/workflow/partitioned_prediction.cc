@@ -141,10 +141,10 @@ void count_misclassified(const PredictionInput& input,
                          PredictedRows& part) {
   const model::Rows rows = signature.labelled_rows(input.table);
   const std::vector<std::uint16_t> labels = signature.ground_truth(input.table, rows).labels;
-  part.labelled = labels.size();
   for (std::size_t n = 0; n < labels.size(); ++n) {
     const std::optional<RowPrediction> prediction = predictions.at(rows[n]);
-    part.misclassified += prediction && prediction->index == labels[n] ? 0U : 1U;
+    part.labelled += prediction ? 1U : 0U;
+    part.misclassified += prediction && prediction->index != labels[n] ? 1U : 0U;
   }
   std::ranges::move(ground_truth(input, signature).warnings, std::back_inserter(part.warnings));
 }

@@ -89,7 +89,9 @@ class NumberReader {
   }
 
   void read() {
-    bool changes = std::isfinite(bare_max_);
+    // A reader has taken 95,000 between semicolons for a fraction, and kept no literal of it.
+    const bool doubts_commas = is_doubtful(1, true) && !column_.spellings.has_plain_numbers();
+    bool changes = std::isfinite(bare_max_) || doubts_commas;
     std::vector<Cell> of_texts(column_.texts.size());
     for (std::uint32_t n = 0; n < of_texts.size(); ++n) {
       of_texts[n] = read_text(column_.texts[n]).value_or(Cell::of_text(n));
@@ -98,18 +100,29 @@ class NumberReader {
     const TextPool& literals = column_.spellings.literals();
     std::vector<bool> needs_check(literals.size());
     for (std::uint32_t n = 0; n < literals.size(); ++n) {
-      needs_check[n] = has_other_sign(literals.prefix(n)) || is_ambiguous(literals.prefix(n));
+      const std::string_view literal = literals.prefix(n);
+      needs_check[n] = has_other_sign(literal) || is_ambiguous(literal) || is_new_failure(literal);
       changes = changes || needs_check[n];
     }
     if (!changes) {
       return;
     }
     column_.reinterpret([&](Cell cell, std::size_t row) {
-      if (!cell.is_number()) {
-        return cell.is_text() ? of_texts[cell.text()] : cell;
+      if (cell.is_text()) {
+        return of_texts[cell.text()];
       }
       const Cell style = column_.spellings.style(row, cell);
       const bool is_checked = style.is_text() && needs_check[style.text()];
+      if (cell.is_missing()) {
+        const std::string text = is_checked ? column_.original_text(row) : "";
+        return is_new_failure(text) ? Cell::of_text(column_.texts.intern(text)) : cell;
+      }
+      if (!is_checked && doubts_commas && is_doubtful(cell.number(), true)) {
+        if (const std::string text(formats::trimmed(column_.original_text(row)));
+            text.contains(',') && is_ambiguous(text)) {
+          return Cell::of_text(column_.texts.intern(text));
+        }
+      }
       if (!is_checked && cell.number() <= bare_max_) {
         return cell;
       }
@@ -123,6 +136,16 @@ class NumberReader {
   }
 
  private:
+  /// Returns whether `text` is a spreadsheet's failed formula, such as #DIV/0!, in a feature that
+  /// was never missing in training. Readers take it for a missing value.
+  [[nodiscard]] bool is_new_failure(std::string_view text) const {
+    const auto& listed = given_.na_values ? given_.na_values : header_.format.na_values;
+    text = formats::trimmed(text);
+    return text.starts_with('#') && (text.ends_with('!') || text.ends_with('?')) &&
+           input_ != nullptr && input_->is_clipped && !input_->has_missing_indicator &&
+           !(listed && std::ranges::contains(*listed, text));
+  }
+
   [[nodiscard]] bool lacks_percent_sign(double number, std::string_view text) const {
     return number > bare_max_ && !text.contains('%');
   }
@@ -150,8 +173,10 @@ class NumberReader {
       return largest < kGrouped && std::abs(value) > 2 * largest;
     }
     const auto is_integer = [](double number) { return number == std::floor(number); };
+    const double smallest = edges.empty() ? input_->mean - 2 * input_->deviation : edges.front();
     return largest >= kGrouped && std::abs(value) < kGrouped &&
-           is_integer(input_->median.value_or(0)) && std::ranges::all_of(edges, is_integer);
+           (2 * std::abs(value) < smallest ||
+            (is_integer(2 * input_->median.value_or(0)) && std::ranges::all_of(edges, is_integer)));
   }
 
   /// Returns the value of `text`, which a reader has parsed as `parsed`, unless it is invalid.

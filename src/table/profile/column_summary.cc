@@ -1,9 +1,11 @@
 #include "table/profile/column_summary.h"
 
 #include <algorithm>
+#include <cctype>
 #include <cmath>
 #include <cstddef>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "table/date_text.h"
@@ -211,6 +213,25 @@ bool has_sentences(const Column& column, const ValueCounts& counts) {
          std::ssize(counts.values);
 }
 
+namespace {
+
+/// Returns whether integers are mixed with codes such as 47585A and 84913B. Their letters vary,
+/// unlike a stray unit, and later rows will have further ones.
+bool has_lettered_codes(const ValueCounts& counts, std::span<const std::string_view> texts) {
+  constexpr std::size_t kLetteringsMin = 4;
+  std::set<std::string> letterings;
+  for (const std::string_view text : texts) {
+    std::string letters(text);
+    if (std::erase_if(letters, is_digit) >= 3 && !letters.empty() &&
+        std::ranges::all_of(letters, [](unsigned char c) { return std::isalpha(c) != 0; })) {
+      letterings.insert(std::move(letters));
+    }
+  }
+  return letterings.size() >= kLetteringsMin && has_only_integers(counts);
+}
+
+}  // namespace
+
 ColumnType infer_column_type(const Column& column, const ValueCounts& counts) {
   const std::uint64_t rows = column.cells.size();
   if (counts.values.empty() || (counts.values.size() == 1 && counts.missing == 0)) {
@@ -226,7 +247,7 @@ ColumnType infer_column_type(const Column& column, const ValueCounts& counts) {
   if (has_dates(column, counts)) {
     return ColumnType::kDate;
   }
-  if (has_measurements(counts) ||
+  if ((has_measurements(counts) && !has_lettered_codes(counts, texts)) ||
       (counts.numbers > 2 && std::all_of(texts.begin(), texts.end(), is_placeholder))) {
     return ColumnType::kNumber;
   }

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <initializer_list>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -53,6 +54,10 @@ struct ReadOptions {
   std::vector<std::string> ignored{};
   /// The names of the only columns whose values matter, if known. All others may be nested.
   std::optional<std::set<std::string>> needed{};
+
+  /// The keys that a model reads from a record, and whether each may be absent. A record is a bad
+  /// row if it lacks a key that may not, or lacks one and has an unknown key, which may be a typo.
+  std::map<std::string, bool> record_keys{};
 
   /// Returns whether the rows are to be predicted, so that no row may affect how another is read.
   [[nodiscard]] bool has_independent_rows() const { return on_bad_rows == OnBadRows::kKeep; }

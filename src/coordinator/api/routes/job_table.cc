@@ -52,7 +52,7 @@ SharedBytes predicted_table(const Call& call,
       coordinator.blobs().cache().allocate(input.text.size() + rows * model.csv_row_bytes);
   pipeline::PredictionWriter writer(
       model.outputs,
-      {.format = pipeline::OutputFormat::kAppendedCsv, .input = &input},
+      {.format = pipeline::OutputFormat::kAppendedCsv, .input = &input, .has_errors = false},
       [&](std::string_view bytes) { csv.append(bytes); });
   write_all_predictions(coordinator, job, model.served->layout, writer);
   return coordinator.blobs().cache().hold(csv.finish());

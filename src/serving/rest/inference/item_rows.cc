@@ -41,23 +41,31 @@ std::string item_in(nlohmann::json value, const std::string& column, bool is_bas
 
 std::vector<std::string> take_items(nlohmann::json& rows,
                                     const ItemColumns& columns,
-                                    std::size_t other_columns) {
+                                    std::size_t other_columns,
+                                    std::map<std::size_t, std::string>& errors) {
   std::vector<std::string> items;
   if (columns.names.empty() || !rows.is_array()) {
     return items;
   }
   for (std::size_t n = 0; n < rows.size(); ++n) {
-    nlohmann::json& row = rows[n];
-    const bool is_array = row.is_array() && row.size() == other_columns + columns.names.size();
-    for (const std::string& name : columns.names) {
-      const auto cell =
-          is_array ? row.begin() + static_cast<std::ptrdiff_t>(other_columns) : row.find(name);
-      if (cell == row.end()) {
-        throw invalid_input(fmt::format(
-            "row {} has no column {}, which the model requires", n + 1, formats::in_quotes(name)));
+    try {
+      nlohmann::json& row = rows[n];
+      const bool is_array = row.is_array() && row.size() == other_columns + columns.names.size();
+      for (const std::string& name : columns.names) {
+        const auto cell =
+            is_array ? row.begin() + static_cast<std::ptrdiff_t>(other_columns) : row.find(name);
+        if (cell == row.end()) {
+          throw invalid_input(fmt::format("row {} has no column {}, which the model requires",
+                                          n + 1,
+                                          formats::in_quotes(name)));
+        }
+        items.push_back(item_in(std::move(*cell), name, columns.holds_images));
+        row.erase(cell);
       }
-      items.push_back(item_in(std::move(*cell), name, columns.holds_images));
-      row.erase(cell);
+    } catch (const Error& error) {
+      errors[n] = error.what();
+      items.resize(n * columns.names.size());
+      items.resize((n + 1) * columns.names.size());
     }
   }
   return items;

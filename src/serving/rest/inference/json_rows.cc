@@ -157,11 +157,15 @@ DecodedRows decode_rows(std::size_t count,
 
 DecodedRows rows_in(const json& rows,
                     const model::Signature& signature,
-                    std::span<const std::string> texts) {
+                    std::span<const std::string> texts,
+                    const std::map<std::size_t, std::string>& errors) {
   if (!rows.is_array() || std::all_of(rows.begin(), rows.end(), std::mem_fn(&json::is_primitive))) {
     throw invalid_input("the rows must be a non-empty array of objects or arrays");
   }
   return decode_rows(rows.size(), signature, texts, [&](std::size_t row, table::CellRows& to) {
+    if (const auto error = errors.find(row); error != errors.end()) {
+      throw invalid_input(error->second);
+    }
     add_cells(rows[row], row, signature.encoder, to);
   });
 }

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <span>
 #include <string>
 #include <vector>
@@ -41,8 +42,10 @@ struct DecodedRows {
     const std::function<void(std::size_t row, table::CellRows& to)>& add_row);
 
 /// Decodes rows, each an object keyed by column name or an array in the encoder's column order.
+/// `errors` has the rows that are already known to be bad.
 [[nodiscard]] DecodedRows rows_in(const nlohmann::json& rows,
                                   const model::Signature& signature,
-                                  std::span<const std::string> texts = {});
+                                  std::span<const std::string> texts = {},
+                                  const std::map<std::size_t, std::string>& errors = {});
 
 }  // namespace gradmill::rest

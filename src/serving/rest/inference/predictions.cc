@@ -155,9 +155,10 @@ http::Response predict_json(Call& call,
                             Diagnostics warnings) {
   const table::Encoder& encoder = model.signature->encoder;
   check_response_size(model.json_row_bytes, rows.size());
+  std::map<std::size_t, std::string> item_errors;
   const std::vector<std::string> items =
-      take_items(rows, model.item_columns, encoder.columns().size());
-  const DecodedRows decoded = rows_in(rows, *model.signature, items);
+      take_items(rows, model.item_columns, encoder.columns().size(), item_errors);
+  const DecodedRows decoded = rows_in(rows, *model.signature, items, item_errors);
   model::require_usable_row(decoded.bad_rows, rows.size(), "'rows'");
   for (nlohmann::json& row : rows) {
     row.clear();  // The destructor would first move all cells to a stack of its own.

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
+#include <set>
 #include <utility>
 
 #include <fmt/core.h>
@@ -82,6 +84,12 @@ class JsonLinesReader {
     if (names_.empty()) {
       throw error(first_problem_);
     }
+    for (const auto& key : options_.record_keys) {
+      if (std::ranges::none_of(
+              names_, [&](std::string_view name) { return formats::trimmed(name) == key.first; })) {
+        add_column(key.first);
+      }
+    }
     if (bad_rows_ > 0 && options_.on_bad_rows == OnBadRows::kSkip) {
       table_.notes.push_back({.code = "bad_rows",
                               .message = fmt::format("{}: skipped {} bad {}; {}",
@@ -109,15 +117,49 @@ class JsonLinesReader {
       if (formats::trimmed(*line).empty()) {
         continue;
       }
-      if (FlatObject object; parse_json_events(*line, object)) {
-        add_row(object);
-      } else {
+      if (FlatObject object; !parse_json_events(*line, object)) {
         add_bad_row(fmt::format("line {} {}", line_, object.problem));
+      } else if (const std::string problem = absent_key_problem(object); !problem.empty()) {
+        add_bad_row(fmt::format("line {} {}", line_, problem), object);
+      } else {
+        add_row(object);
       }
     }
   }
 
-  void add_bad_row(const std::string& problem) {
+  /// Returns why `object` does not suit ReadOptions::record_keys, or "" if it does.
+  [[nodiscard]] std::string absent_key_problem(const FlatObject& object) const {
+    if (options_.record_keys.empty()) {
+      return "";
+    }
+    std::set<std::string_view> keys;
+    for (const auto& member : object.members) {
+      keys.insert(formats::trimmed(member.first));
+    }
+    const auto is_unknown = [&](std::string_view key) {
+      return !std::ranges::contains(options_.expected, key) &&
+             !(options_.needed && options_.needed->contains(std::string(key)));
+    };
+    std::optional<decltype(keys)::iterator> unknown;
+    for (const auto& [name, is_optional] : options_.record_keys) {
+      if (keys.contains(name)) {
+        continue;
+      }
+      if (!unknown) {
+        unknown = std::ranges::find_if(keys, is_unknown);
+      }
+      if (!is_optional || *unknown != keys.end()) {
+        return fmt::format(
+            "has no key {}{}; use null for a missing value",
+            formats::in_quotes(name),
+            *unknown == keys.end() ? "" : ", but the unknown key " + formats::in_quotes(**unknown));
+      }
+    }
+    return "";
+  }
+
+  /// `object` has the values to pass through, such as an identifier.
+  void add_bad_row(const std::string& problem, const FlatObject& object = {}) {
     if (options_.on_bad_rows == OnBadRows::kError) {
       throw error(problem, {"on_bad_rows", "skip", "or train with {}"});
     }
@@ -127,7 +169,7 @@ class JsonLinesReader {
     if (options_.on_bad_rows == OnBadRows::kKeep) {
       input_.check_size(stored_bytes_ += problem.size());
       table_.bad_rows.push_back({static_cast<std::uint32_t>(rows_), problem});
-      add_row(FlatObject());
+      add_row(object);
     }
   }
 
