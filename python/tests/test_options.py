@@ -35,7 +35,7 @@ CASES = {
     "preset": ("fast", ENSEMBLE),
     "strategy": ("rounds", COMMON),
     "learners": (["mlp", "trees"], ENSEMBLE),
-    "recipe_from": ("earlier", {"label": "y"}),
+    "recipe_from": ("earlier@1", {"label": "y"}),
     "max_latency": ("3us", ENSEMBLE | {"members": 8}),
     "monotone": ({"level": "increasing"}, {"label": "y", "members": 2, "learners": ["trees"]}),
     "metric": ("error", ROUNDS | {"rounds": 12, "validate_every": 1}),

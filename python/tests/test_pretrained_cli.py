@@ -191,7 +191,7 @@ def test_pretrained_models_are_ordinary_versions(cluster):
         ("predict sentiment photos/red/0.png", "takes texts"),
         ("predict sentiment 'we love you'", "--text 'we love you'"),
         ("predict colours absent.png", "absent.png: cannot be read"),
-        ("predict colours photos --output photos/red/0.png", "is an input file"),
+        ("predict colours photos --output photos/red/0.png", "is inside the input directory"),
         ("predict sentiment lines.txt --output lines.txt", "is an input file"),
         ("predict sentiment reviews.csv.gz --label team", "no column 'team'"),
         (f"{JOB} --data empty", "contains no images"),

@@ -59,7 +59,8 @@ def test_texts_without_a_table_and_top_classes():
         client = gradmill.Client(cluster.coordinators[0].address)
         assert list(client.predict("sky", texts[:4])) == list(client.predict("sky", frame[:4]))
 
-        cluster.client("train", "sky.csv", "--preset=fast", "--as=id=number", "--task=regression")
+        regression = ["--as=id=number", "--task=regression", "--output=sky.safetensors"]
+        cluster.client("train", "sky.csv", "--preset=fast", "--model=sky", *regression)
         for option, message in ("--text=a", "only feature"), ("--top=2", "requires a classifier"):
             refused = cluster.run("gradmill", "predict", "sky.safetensors", option)
             assert refused.returncode == 2 and message in refused.stderr

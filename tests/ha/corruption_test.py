@@ -8,7 +8,7 @@ import unittest
 import pyarrow.csv
 from harness import Deployment
 from lake import ROUNDS, SETTINGS, Lake, orders
-from servers import MinIO, wait_until
+from servers import MinIO
 
 
 class CorruptingNode(unittest.TestCase):
@@ -23,33 +23,49 @@ class CorruptingNode(unittest.TestCase):
         pyarrow.csv.write_csv(orders(8000), cluster.directory / "orders.csv")
         pyarrow.csv.write_csv(orders(20, seed=2), cluster.directory / "new.csv")
         lake.put("orders.csv", (cluster.directory / "orders.csv").read_bytes())
-        expected = cluster.client("train", "orders.csv", *ROUNDS, "--output", "a.safetensors", at="")
+        expected = cluster.client(
+            "train", "orders.csv", *ROUNDS, "--output", "a.safetensors", at=""
+        )
         predictions = cluster.client("predict", "a.safetensors", "new.csv", at="")["predictions"]
 
-        cluster.add_coordinator("--state-dir", "state", "--blobs", lake.url("store"),
-                                "--allow-read", lake.url("orders.csv"), *coordinator_options)
+        cluster.add_coordinator(
+            "--state-dir",
+            "state",
+            "--blobs",
+            lake.url("store"),
+            "--allow-read",
+            lake.url("orders.csv"),
+            *coordinator_options,
+        )
         for _ in range(2):
             cluster.add_node(
-                **SETTINGS, task_delay=None, slots=1, options=["--enable-fault-injection"])
+                **SETTINGS, task_delay=None, slots=1, options=["--enable-fault-injection"]
+            )
         cluster.wait_for_nodes()
-        faulty = cluster.client("node", "list")[0]["node"]
 
         def corrupted():
             servers = {row["server"]: row for row in cluster.client("fault", "list")}
             return servers[faulty]["injected"]["corrupt"]
 
+        # Online predictions stay on one node, and avoid a node whose circuit breaker is open.
+        cluster.client("model", "import", "a.safetensors", "--model", "online")
+        nodes = [node["node"] for node in cluster.client("node", "list")]
+        for faulty in nodes:
+            cluster.client("fault", "set", faulty, "--corrupt", 1)
+            for _ in range(3):
+                online = cluster.client("predict", "online@1", "new.csv")
+                self.assertEqual(online["predictions"], predictions)
+            in_predictions = corrupted()
+            cluster.client("fault", "set", faulty, "--corrupt", 0)
+            if in_predictions:
+                break
+        self.assertGreater(in_predictions, 0)
+
+        (faulty,) = set(nodes) - {faulty}
         cluster.client("fault", "set", faulty, "--corrupt", 0.5)
         job = cluster.client("train", lake.url("orders.csv"), *ROUNDS)
         self.assertEqual(job["parameters_sha256"], expected["parameters_sha256"])
-        self.assertGreater(in_training := corrupted(), 0)
-
-        def predicts_despite_corruption():
-            online = cluster.client("predict", "orders@1", "new.csv")
-            self.assertEqual(online["predictions"], predictions)
-            return corrupted() > in_training
-
-        cluster.client("fault", "set", faulty, "--corrupt", 1)
-        wait_until(predicts_despite_corruption, "a corrupt prediction", 60)
+        self.assertGreater(corrupted(), 0)
 
     def test_direct_transfers(self):
         self.check()

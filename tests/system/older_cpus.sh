@@ -45,7 +45,8 @@ eigen_hash() {  # Arguments: the node's command prefix. The coordinator gives ta
   start coordinator.log env GRADMILL_KERNEL="$set" "$bin/coordinator" 0 round-robin --state-dir state \
     --capacity-timeout 60s
   local coordinator=$address
-  start node.log "$@" "$bin/compute_node" 0 0 --join "$coordinator"
+  # QEMU does not pass on the query by which a server learns its peer's account.
+  start node.log "$@" "$bin/compute_node" 0 0 --join "$coordinator" --insecure
   "$bin/gradmill" train letters.csv --task classification --hidden 40 --activation tanh --epochs 2 --rounds 2 \
     --learning-rate 0.0001 --coordinator "$coordinator" --format json | jq -er .parameters_sha256
   kill "${servers[@]}"

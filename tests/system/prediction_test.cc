@@ -120,7 +120,6 @@ TEST(WidePredictions, AreIdenticalForConcurrentClients) {
   const ScratchDirectory directory;
   directory.write("train_1.txt", rows(70, "\n"));
   directory.write("validate_1.txt", rows(14, "\n"));
-  directory.write("rows.csv", rows(2700, ""));
   Cluster::Options options;
   options.load = {"0"};
   Cluster cluster(options);
@@ -140,7 +139,9 @@ TEST(WidePredictions, AreIdenticalForConcurrentClients) {
                                         "--eta",
                                         "0.01"});
   ASSERT_EQ(trained.code, 0) << trained.err;
-  const std::vector<std::string> words = {"predict", "wide", "--file", directory.path("rows.csv")};
+  directory.write("rows.csv", rows(2700, ""));
+  const std::vector<std::string> words = {
+      "predict", "wide@1", "--file", directory.path("rows.csv")};
   const Ended alone = cluster.client(words);
   ASSERT_EQ(alone.code, 0) << alone.err;
   std::vector<std::unique_ptr<Process>> clients;

@@ -33,6 +33,7 @@ class Curl(Case):
         shell(self, lines_of(self, "docs/how-to/http.md", "## Predict a large file"))
         self.assertIn("predicted kind", (self.folder / "predictions.csv").read_text())
         self.client("job", "submit", "train", "--data", ROOT / "data/letters", *"--rounds 1 --epochs 1 --hidden 4 --eta 0.0001".split())
+        self.client("model", "promote", "letters@1", "--force")
         label = self.client("predict", "letters", "--row", "2,8,3,5,1,8,13,0,6,6,10,8,0,8,0,8")["predictions"][0]["label"]
         self.assertIn(f'"label": "{label}"', shell(self, lines_of(self, "docs/how-to/http.md", "## Predict")))
         self.assertIn(f'"data":["{label}"]', shell(self, lines_of(self, "docs/how-to/http.md", "## Use the Open Inference")))
@@ -169,7 +170,7 @@ class OpenInference(Case):
         good, odd, why = [0.001, 0.002], [-3.4028235e38] * 2, "the values of the row are too large for the model"
         gap = "the row has a missing or invalid numeric value"
         for model, names, empty in (("classes", ["label", "probability"], [[""], [None]]), ("regression", ["predictions"], [[None]])):
-            line = f"POST /v2/models/{model}/infer"
+            line = f"POST /v2/models/{model}/versions/1/infer"
             self.refused(400, f"row 2: {why}; request the 'error' output", line, request([good, odd, good], names))
             alone = data(self.ok(line, request([good], names)))
             for row, reason in ((odd, why), ([None, 1], gap), ([1, "abc"], gap), ([1, "1,234"], gap), ([1e39, 1], gap)):

@@ -68,7 +68,7 @@ class Monitoring(Case):
         rows = [",".join(str((n * n + k * n) % 127 / 8) for k in range(120)) + f",c{n % 110}" for n in range(440)]
         table = "\n".join([",".join([*names, "label"]), *rows]).encode()
         self.train(data_id=self.upload(table, "wide.csv"), model="wide", learners="mlp", epochs=1)
-        self.ok("POST predictions", {"model": "wide", "rows": [[1000] * 120]})
+        self.ok("POST predictions", {"model": "wide@1", "rows": [[1000] * 120]})
         metrics = self.ok("GET /metrics").decode()
         self.assertEqual(metrics.count("\ngradmill_input_values_total"), 2 * 101)
         self.assertEqual(metrics.count("\ngradmill_predicted_classes_total"), 101)
