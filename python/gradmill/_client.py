@@ -25,7 +25,6 @@ from gradmill._diagnostics import (
     warn_row_errors,
 )
 from gradmill._items import has_image_arrays, is_item_list, read_items
-from gradmill._tables import is_record_list
 
 # Methods import the estimators on demand, because scikit-learn is slow to load.
 if TYPE_CHECKING:
@@ -381,6 +380,7 @@ class Client(BaseClient):
 
     def _read_table(self, reference: str, X: Any) -> _core.Dataset:
         from gradmill._auto_base import AutoEstimator
+        from gradmill._tables import is_record_list
 
         load_model = functools.cache(lambda: self.load_model(reference))
 

@@ -160,7 +160,7 @@ TEST_F(PredictCommandTest, PrintsErrorInPlaceOfFailedRow) {
   EXPECT_EQ(err_.str(),
             "warning: rows without a prediction: 2 of 4, first at row 2: the values of the row "
             "are too large for the model\n"
-            "2 of 4 rows correct: accuracy 0.5\n" +
+            "2 of 2 rows correct: accuracy 1\n" +
                 kPredictedBy);
   EXPECT_EQ(run({"--file", path, "--format", "json"}), 0);
   const nlohmann::json shown = nlohmann::json::parse(out_.str());

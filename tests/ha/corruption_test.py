@@ -56,7 +56,7 @@ class CorruptingNode(unittest.TestCase):
                 online = cluster.client("predict", "online@1", "new.csv")
                 self.assertEqual(online["predictions"], predictions)
             in_predictions = corrupted()
-            cluster.client("fault", "set", faulty, "--corrupt", 0)
+            cluster.client("fault", "clear", faulty)
             if in_predictions:
                 break
         self.assertGreater(in_predictions, 0)

@@ -70,14 +70,14 @@ TEST_F(ItemJob, BatchesOfAnySizeFitInACall) {
   EXPECT_EQ(item_sizes(), (Sizes{{1, 2, 3, 4}, {kLarge}, {kItemBytesMax}, {0}}));
 }
 
-TEST_F(ItemJob, AnItemErrorCountsAsWrongAndKeepsItsCause) {
+TEST_F(ItemJob, AnItemErrorIsNotScoredAndKeepsItsCause) {
   const ServedModel model = image_classifier();
   start({1, 0}, {.model = model, .labelled = true});
   Predictions predictions = {std::string(4, '\0'), ml::bytes_from<float>(std::vector(4, 0.5F))};
   mark_error(predictions, model.layout, 1, RowError::kUnreadable);
   finish({1, 0}, packed(predictions));
   settle();
-  EXPECT_EQ(outcome.value().message, "all 2 rows predicted; 50.00 % match their labels");
+  EXPECT_EQ(outcome.value().message, "all 2 rows predicted; 100.00 % match their labels");
   EXPECT_EQ(unpacked(outputs.at(0), model.layout).error_at(1), RowError::kUnreadable);
 }
 

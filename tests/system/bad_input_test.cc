@@ -296,8 +296,9 @@ TEST(BadInput, DataIsNotARegularFile) {
   expect_refused("client", words, "train_1.txt");
   std::filesystem::remove(train);
   std::filesystem::create_directory(train);
+  directory.write("train_1.txt/part-0.csv", "1,2,0\n");
   expect_refused("client", words, "train_1.txt");
-  std::filesystem::remove(train);
+  std::filesystem::remove_all(train);
   std::filesystem::create_symlink("/dev/zero", train);
   expect_refused("client", words, "train_1.txt");
 }

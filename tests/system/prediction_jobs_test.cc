@@ -200,7 +200,7 @@ TEST_F(PredictionJobs, ReportOverflowPerRow) {
   EXPECT_NE(asked.err.find("rows without a prediction: 1 of "), std::string::npos) << asked.err;
   ASSERT_EQ(cluster_.client(words("j", "odd.csv", {})).code, 0);
   const std::uint64_t wrong = show("j").at("misclassified");
-  EXPECT_EQ(wrong % 2, 1U) << "the rows around it are there twice";
+  EXPECT_EQ(wrong % 2, 0U) << "the rows around it are there twice, and it is not scored";
   cluster_.kill_coordinator();
   cluster_.restart_coordinator();
   const Ended output = cluster_.client({"job", "output", "j"});

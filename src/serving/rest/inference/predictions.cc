@@ -372,7 +372,12 @@ Predictions predict_records(const Call& call,
     for (const std::string& item : records.texts) {
       items.add({.bytes = item});
     }
-    return predict_batch(call, model, items.view(), body_bytes, model.json_row_bytes);
+    Predictions predictions =
+        predict_batch(call, model, items.view(), body_bytes, model.json_row_bytes);
+    for (const std::uint32_t row : records.incomplete) {
+      mark_incomplete(predictions, model.served->layout, row);
+    }
+    return predictions;
   }
   const InputCounts counts = model::count_inputs(signature, records);
   records.counts = &counts;
