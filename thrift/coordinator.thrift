@@ -1099,6 +1099,7 @@ struct ListUsersResponse {
   1: list<User> users  // Sorted by name.
 }
 
+// Every call numbers its exceptions alike, so that the server can refuse any call before it parses it.
 service CoordinatorService {
   common.HelloResponse hello(1: common.HelloRequest request)
       throws (1: common.InvalidRequest invalid, 2: common.Internal internal,
@@ -1106,7 +1107,7 @@ service CoordinatorService {
               5: common.NotAllowed refused),
   SubmitJobResponse submitJob(1: SubmitJobRequest request)
       throws (1: common.InvalidRequest invalid, 2: common.Internal internal,
-              3: common.Unavailable unavailable, 4: common.NotFound missing,
+              3: common.NotFound missing, 4: common.Unavailable unavailable,
               5: common.NotAllowed refused),
   JobStatus followJob(1: FollowJobRequest request)
       throws (1: common.InvalidRequest invalid, 2: common.Internal internal,
@@ -1134,7 +1135,7 @@ service CoordinatorService {
               5: common.NotAllowed refused),
   SetSchedulingResponse setScheduling(1: SetSchedulingRequest request)
       throws (1: common.InvalidRequest invalid, 2: common.Internal internal,
-              3: common.Unavailable unavailable, 4: common.NotFound missing,
+              3: common.NotFound missing, 4: common.Unavailable unavailable,
               5: common.NotAllowed refused),
   GetSchedulingResponse getScheduling(1: GetSchedulingRequest request)
       throws (1: common.InvalidRequest invalid, 2: common.Internal internal,
@@ -1166,7 +1167,7 @@ service CoordinatorService {
               5: common.NotAllowed refused),
   CollectGarbageResponse collectGarbage(1: CollectGarbageRequest request)
       throws (1: common.InvalidRequest invalid, 2: common.Internal internal,
-              3: common.Unavailable unavailable, 4: common.NotFound missing,
+              3: common.NotFound missing, 4: common.Unavailable unavailable,
               5: common.NotAllowed refused),
   ListModelsResponse listModels(1: ListModelsRequest request)
       throws (1: common.InvalidRequest invalid, 2: common.Internal internal,
@@ -1198,7 +1199,7 @@ service CoordinatorService {
               5: common.NotAllowed refused),
   JoinResponse join(1: JoinRequest request)
       throws (1: common.InvalidRequest invalid, 2: common.Internal internal,
-              3: common.Unavailable unavailable, 4: common.NotFound missing,
+              3: common.NotFound missing, 4: common.Unavailable unavailable,
               5: common.NotAllowed refused),
   IssuedCertificate enroll(1: EnrollRequest request)
       throws (1: common.InvalidRequest invalid, 2: common.Internal internal,
@@ -1226,7 +1227,7 @@ service CoordinatorService {
               5: common.NotAllowed refused),
   AddNodeResponse addNode(1: AddNodeRequest request)
       throws (1: common.InvalidRequest invalid, 2: common.Internal internal,
-              3: common.Unavailable unavailable, 4: common.NotFound missing,
+              3: common.NotFound missing, 4: common.Unavailable unavailable,
               5: common.NotAllowed refused),
   RemoveNodeResponse removeNode(1: RemoveNodeRequest request)
       throws (1: common.InvalidRequest invalid, 2: common.Internal internal,
@@ -1266,7 +1267,7 @@ service CoordinatorService {
               5: common.NotAllowed refused),
   common.PutBlobResponse putBlob(1: common.PutBlobRequest request)
       throws (1: common.InvalidRequest invalid, 2: common.Internal internal,
-              3: common.Unavailable unavailable, 4: common.NotFound missing,
+              3: common.NotFound missing, 4: common.Unavailable unavailable,
               5: common.NotAllowed refused),
   common.GetBlobResponse getBlob(1: common.GetBlobRequest request)
       throws (1: common.InvalidRequest invalid, 2: common.Internal internal,

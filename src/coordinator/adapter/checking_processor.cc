@@ -1,27 +1,12 @@
 #include "coordinator/adapter/checking_processor.h"
 
-#include <algorithm>
-#include <array>
 #include <cstdint>
-#include <string_view>
+#include <string>
 
 namespace gradmill::coordinator {
 namespace {
 
 using apache::thrift::protocol::TProtocol;
-
-/// The calls in which the Unavailable exception has a different field id.
-constexpr std::array<std::string_view, 6> kNumberedAsSubmitJob = {
-    "submitJob", "setScheduling", "collectGarbage", "join", "addNode", "putBlob"};
-
-template <class Result>
-void write_overloaded(TProtocol* out) {
-  Result result;
-  result.unavailable.message =
-      "too many concurrent requests from this client (the coordinator's --max-clients); try again";
-  result.__isset.unavailable = true;
-  result.write(out);
-}
 
 class CheckingProcessor final : public wire::CoordinatorServiceProcessor {
  public:
@@ -38,32 +23,29 @@ class CheckingProcessor final : public wire::CoordinatorServiceProcessor {
     if (rule == nullptr) {  // Let Thrift report an unknown method.
       return CoordinatorServiceProcessor::dispatchCall(in, out, "", sequence, context);
     }
+    // The exceptions have the same field ids in every call, so one result type serves for all.
     wire::CoordinatorService_hello_result refusal;
-    const bool is_allowed = may_call(*rule, refusal);
-    if (is_allowed) {
+    if (may_call(*rule, refusal)) {
       if (const std::shared_ptr<void> place = calls_.try_take_one(handler_.party_of(method))) {
         return CoordinatorServiceProcessor::dispatchCall(in, out, method, sequence, context);
       }
+      refusal.unavailable.message =
+          "too many concurrent requests from this client (the coordinator's --max-clients); "
+          "try again";
+      refusal.__isset.unavailable = true;
     }
     in->skip(apache::thrift::protocol::T_STRUCT);
     in->readMessageEnd();
     in->getTransport()->readEnd();
     out->writeMessageBegin(method, apache::thrift::protocol::T_REPLY, sequence);
-    if (!is_allowed) {
-      refusal.write(out);
-    } else if (std::ranges::contains(kNumberedAsSubmitJob, method)) {
-      write_overloaded<wire::CoordinatorService_submitJob_result>(out);
-    } else {
-      write_overloaded<wire::CoordinatorService_hello_result>(out);
-    }
+    refusal.write(out);
     out->writeMessageEnd();
     out->getTransport()->writeEnd();
     out->getTransport()->flush();
     return true;
   }
 
-  /// Returns whether the call is allowed, and otherwise sets `refusal`. These exceptions have the
-  /// same field ids in every call, so one result type serves for all.
+  /// Returns whether the call is allowed, and otherwise sets `refusal`.
   [[nodiscard]] bool may_call(const CallRule& rule,
                               wire::CoordinatorService_hello_result& refusal) const {
     try {
