@@ -40,8 +40,4 @@ struct OptionInfo {
 /// Reverses join_list(). An empty text has no elements, and other backslashes are literal.
 [[nodiscard]] std::vector<std::string> split_list(std::string_view text);
 
-/// Returns what to do instead of the option `name` of an earlier release, or an empty string if no
-/// option of that name was withdrawn. Thread-safe.
-[[nodiscard]] std::string alternative_to_option(const std::string& name);
-
 }  // namespace gradmill

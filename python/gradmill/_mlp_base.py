@@ -66,15 +66,6 @@ class BaseMLP(BaseEstimator, ABC):
     _state: FitState | None = None
     _optimizer_key: tuple[str, float] | None = None
 
-    def __new__(cls, *_: Any, **parameters: Any) -> Self:
-        if "cluster" in parameters:
-            raise TypeError(
-                f"cluster was withdrawn from {cls.__name__}; AutoClassifier and AutoRegressor "
-                "train on a cluster"
-            )
-        created: Self = super().__new__(cls)
-        return created
-
     def fit(self, X: Any, y: ArrayLike, sample_weight: ArrayLike | None = None) -> Self:
         """Train the network and return the estimator.
 

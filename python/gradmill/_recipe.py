@@ -74,9 +74,6 @@ def with_training_options(*, without: Set[str]) -> Callable[[type[_Estimator]], 
         )
 
         def initialize(self: _Estimator, *args: Any, **kwargs: Any) -> None:
-            for name in kwargs:
-                if alternative := _core.alternative_to_option(name):
-                    raise TypeError(f"{name} was withdrawn; {alternative}")
             signature.bind(self, *args, **kwargs)  # Raises TypeError for an unknown parameter.
             original(self, *args, **dict.fromkeys(added) | kwargs)
 

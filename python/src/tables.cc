@@ -216,7 +216,6 @@ void bind_option_table(nb::module_& module) {
       .def_ro("type", &OptionInfo::type)
       .def_ro("help", &OptionInfo::help)
       .def_ro("scopes", &OptionInfo::scopes);
-  module.def("alternative_to_option", &alternative_to_option);
   module.def("list_training_options", &list_training_options);
   module.def("join_list", &join_list);
   module.def("split_list", &split_list);

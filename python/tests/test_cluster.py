@@ -24,7 +24,6 @@ from gradmill import (
     AutoRegressor,
     Client,
     DiagnosticWarning,
-    MLPClassifier,
 )
 
 pytestmark = pytest.mark.filterwarnings(
@@ -120,11 +119,6 @@ def test_multi_label_predictions_match_those_in_process(client):
 def test_a_poor_model_warns(client):
     with pytest.warns(DiagnosticWarning, match="no better than"):
         AutoRegressor(cluster=client, **SMALL).fit(X[:, 2:], VALUES)
-
-
-def test_the_mlp_estimators_name_the_alternative_to_a_cluster():
-    with pytest.raises(TypeError, match="cluster was withdrawn.*AutoClassifier"):
-        MLPClassifier(cluster="box1:9000")
 
 
 def test_a_job_has_the_settings_of_its_client(servers, client):

@@ -154,7 +154,6 @@ def test_text_joins_the_other_features(place):
         ("tickets.csv --backbone vision", 2, "takes images"),
         ("tickets.csv --backbone language --ignore text", 2, "--as COLUMN=text"),
         ("colours/red --backbone vision", 2, "a folder per class"),
-        ("colours --backbone vision --output head.npz", 2, "no longer stored as .npz"),
         ("tickets.csv --backbone language --output head.onnx", 2, "only be saved as .safetensors"),
         ("colours --backbone absent", 6, "there is no backbone"),
     ],

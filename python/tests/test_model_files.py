@@ -106,15 +106,6 @@ def test_all_formats_predict_alike(workspace, label):
     assert_allclose(actual, expected, rtol=1e-4, atol=1e-5)
 
 
-def test_npz_models_are_refused_with_the_alternative(workspace):
-    workspace.write("t.csv", sales(60), "kind")
-    np.savez(workspace.directory / "old.npz", weights=[1])
-    for line in "train t.csv --output m.npz", "predict old.npz t.csv", "model show old.npz":
-        assert "use .safetensors" in workspace.command(line, code=2).stderr, line
-    with pytest.raises(ValueError, match=r"use \.safetensors"):
-        gradmill.load(workspace.directory / "old.npz")
-
-
 def test_every_interface_refuses_a_damaged_file(workspace):
     workspace.write("t.csv", sales(60), "kind")
     workspace.command("train t.csv --members 2 --hidden 4 --epochs 1")

@@ -250,19 +250,6 @@ def test_a_budget_gives_the_same_plan(interfaces):
     assert plan_of(interfaces.python, base | timing) == expected
 
 
-@pytest.mark.parametrize(
-    ("name", "alternative"),
-    [("init_from", "warm_start"), ("quorum", "slow nodes"), ("round_deadline", "slow nodes")],
-)
-def test_a_withdrawn_option_names_its_alternative(interfaces, name, alternative):
-    flag = name.replace("_", "-")
-    assert alternative in interfaces.text(f"train table.csv --{flag} 1", 2).stderr
-    response = interfaces.http("/api/v1/jobs", {"data_id": "store:table.csv", name: 1})
-    assert alternative in response["detail"]
-    with pytest.raises(TypeError, match=f"{name}.*{alternative}"):
-        AutoClassifier(**{name: 1})
-
-
 def test_rest_ignores_a_nested_parquet_column(interfaces):
     frame = interfaces.frame.copy()
     frame.insert(0, "tags", [[n, 1] for n in range(len(frame))])

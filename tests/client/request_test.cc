@@ -104,7 +104,7 @@ TEST(Request, ParsesEveryOption) {
                                              "--activation=sigmoid",
                                              "--precision=double",
                                              "--server-optimizer=momentum",
-                                             "--server-eta=0.7",
+                                             "--server-learning-rate=0.7",
                                              "--server-momentum=0.6",
                                              "--standardize",
                                              "--early-stop=5",
@@ -190,11 +190,12 @@ TEST(Request, UsesTheDefaultRecipeWithoutRoundOptions) {
 }
 
 TEST(Request, ASingleHyperparameterAdjustsTheDefaultRecipe) {
-  for (const std::string name : {"epochs", "eta", "batch-size", "hidden", "weight-decay"}) {
+  for (const std::string name :
+       {"epochs", "learning-rate", "batch-size", "hidden", "weight-decay"}) {
     const TrainRequest request = read({"train", "a.csv", "--" + name, "50"});
     EXPECT_TRUE(request.uses_default_recipe()) << name;
     EXPECT_EQ(request.rule.optimizer, ml::Optimizer::kAdam) << name;
-    EXPECT_EQ(request.given, (decltype(request.given){name}));
+    EXPECT_EQ(request.given, (decltype(request.given){name == "learning-rate" ? "eta" : name}));
   }
   EXPECT_EQ(read(submit_args({"--epochs", "50"})).rule.epochs, 50U);
   EXPECT_TRUE(read(submit_args({"--preset", "fast", "--epochs", "50"})).uses_default_recipe());
@@ -231,7 +232,7 @@ TEST(Request, ExplicitOptionsOverrideThePreset) {
                                           "--batch-size=3",
                                           "--schedule=cosine",
                                           "--label-smoothing=0",
-                                          "--server-eta=0.9"}));
+                                          "--server-learning-rate=0.9"}));
   EXPECT_EQ(options.hidden, std::vector<std::uint32_t>{8});
   EXPECT_EQ(options.rule.learning_rate, 0.5);
   EXPECT_EQ(options.rule.steps_per_round, 9U);
@@ -301,8 +302,6 @@ TEST(Request, ErrorsNameBothConflictingOptions) {
        "--batch-size: applies only to mini-batch optimisers; omit it, or use --optimizer adam"},
       {positional_args({"--strategy", "ensemble"}),
        "<rounds>: applies only to training in rounds; omit it, or use --strategy rounds"},
-      {submit_args({"--share=2", "--weight=3"}),
-       "--share and --weight set the same value; use only one"},
       {positional_args({"--rounds", "3"}),
        "--rounds and <rounds> set the same value; use only one"},
       {positional_args({"--learning-rate", "3"}),
@@ -351,28 +350,15 @@ TEST(Request, ParsesPriorityAndWeight) {
   EXPECT_EQ(asked, (JobPriority{.level = -5, .weight = 7}));
   EXPECT_EQ(parse_error(submit_args({"--preset=fast", "--priority=101"})),
             "--priority: '101' is not an integer from -100 to 100");
-  EXPECT_EQ(parse_error(submit_args({"--preset=fast", "--weight=0"})),
-            "--weight: '0' is not an integer from 1 to 1000");
+  EXPECT_EQ(parse_error(submit_args({"--preset=fast", "--share=0"})),
+            "--share: '0' is not an integer from 1 to 1000");
 }
 
-TEST(Request, WeightKeepsItsFormerMeanings) {
-  EXPECT_EQ(read(submit_args({"--weight=2"})).priority.weight, 2U);
-  EXPECT_EQ(read(submit_args({"--weight=visits"})).columns.weight, "visits");
-  EXPECT_EQ(read({"train", "a.csv", "--weight=2"}).columns.weight, "2");
-}
-
-TEST(Request, AcceptsAliasesOfRenamedOptions) {
-  for (const char* const option : {"--learning-rate", "--lr", "--eta"}) {
+TEST(Request, LrIsAnAliasOfLearningRate) {
+  for (const char* const option : {"--learning-rate", "--lr"}) {
     EXPECT_EQ(read({"train", "a.csv", option, "0.25"}).rule.learning_rate, 0.25) << option;
     EXPECT_TRUE(parse_error({"train", "a.csv", option, "0"}).starts_with("--learning-rate: '0'"));
   }
-  const TrainRequest current =
-      read(fast({"--server-learning-rate=0.5", "--lr-fan-in=9", "--dropout-anneal=0.25"}));
-  const TrainRequest old =
-      read(fast({"--server-eta=0.5", "--eta-inputs=9", "--dropout-fade=0.25"}));
-  EXPECT_EQ(current.rule, old.rule);
-  EXPECT_EQ(current.server.learning_rate, 0.5);
-  EXPECT_EQ(old.server.learning_rate, 0.5);
 }
 
 TEST(Request, TargetIsAnAliasOfLabel) {

@@ -146,8 +146,7 @@ TEST_F(PublicApi, RejectsInvalidOptions) {
       {"nonesuch", {.values = {{"label", "nonesuch"}}}},
       {"validation data has no rows", {.validation = Dataset()}},
       {"'lr' is not a training option", {.values = {{"lr", "1"}}}},
-      {"read from files", {.values = {{"delimiter", ";"}}}},
-      {"was withdrawn", {.values = {{"rounds", "2"}, {"quorum", "1"}}}}};
+      {"read from files", {.values = {{"delimiter", ";"}}}}};
   for (const auto& invalid : cases) {
     EXPECT_THAT([&] { return train(data_, invalid.second); }, throws_error(invalid.first));
   }

@@ -82,7 +82,6 @@ TEST(BadInput, ClientOptionsAndArguments) {
   expect_refused("client", with({"--output", "/nonexistent/m"}), "/nonexistent/m");
   expect_refused(
       "client", with({"--output", "m.pt"}), "--output: m.pt: a model file must end in .saf");
-  expect_refused("client", with({"--init-from", "m"}), "--init-from: was withdrawn; train a new");
   expect_refused("client", with({"--timing", "/nonexistent/t"}), "/nonexistent/t");
 }
 

@@ -21,7 +21,7 @@ constexpr int kBlows = 7;
 std::vector<std::string> job_under_fire() {
   std::vector<std::string> words = many_rounds();
   words[1] = "120";
-  return with(words, {"--server-optimizer", "momentum", "--server-eta", "0.5"});
+  return with(words, {"--server-optimizer", "momentum", "--server-learning-rate", "0.5"});
 }
 
 /// The hash of a run without faults.

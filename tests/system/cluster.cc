@@ -216,7 +216,7 @@ void Cluster::submit_endless_job(const std::string& id) const {
                                   "--rounds=1000000",
                                   "--epochs=20",
                                   "--hidden=24",
-                                  "--eta=0.0001",
+                                  "--learning-rate=0.0001",
                                   "--min-loss-change=0",
                                   "--id=" + id,
                                   "--no-wait"});

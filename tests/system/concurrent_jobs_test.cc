@@ -27,9 +27,9 @@ void submit_endless_job(const Cluster& cluster,
                                           "--rounds=100000",
                                           "--epochs=5",
                                           "--hidden=24",
-                                          "--eta=0.0001",
+                                          "--learning-rate=0.0001",
                                           "--min-loss-change=0",
-                                          "--weight=" + weight,
+                                          "--share=" + weight,
                                           "--id=" + id,
                                           "--no-wait"});
   ASSERT_EQ(submitted.code, 0) << submitted.err;
@@ -115,7 +115,7 @@ TEST(ConcurrentJobs, LargeModelProgressesBesideShortTasks) {
                                           "1",
                                           "--hidden",
                                           "512,512",
-                                          "--eta",
+                                          "--learning-rate",
                                           "0.001",
                                           "--optimizer",
                                           "sgd"};
@@ -130,7 +130,7 @@ TEST(ConcurrentJobs, LargeModelProgressesBesideShortTasks) {
                                           "--rounds=1000000",
                                           "--epochs=1",
                                           "--hidden=4",
-                                          "--eta=0.0001",
+                                          "--learning-rate=0.0001",
                                           "--id=short",
                                           "--no-wait"});
   ASSERT_EQ(submitted.code, 0) << submitted.err;

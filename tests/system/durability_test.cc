@@ -180,7 +180,7 @@ TEST(Submission, AcknowledgedJobIsDurable) {
                                             "--rounds=500",
                                             "--epochs=20",
                                             "--hidden=24",
-                                            "--eta=0.0001",
+                                            "--learning-rate=0.0001",
                                             "--id=" + id,
                                             "--no-wait"});
     cluster.kill_coordinator();

@@ -42,7 +42,12 @@ TEST(ServerOptimizer, IsReproducibleAfterANodeCrashAndResubmission) {
   job[1] = "12";
   job[2] = "60";
   job.insert(job.end(),
-             {"--server-optimizer", "momentum", "--server-eta", "0.5", "--server-momentum", "0.7"});
+             {"--server-optimizer",
+              "momentum",
+              "--server-learning-rate",
+              "0.5",
+              "--server-momentum",
+              "0.7"});
   Cluster cluster;
   const std::string undisturbed = hash_of(cluster.train(job));
   ASSERT_EQ(undisturbed.size(), 64U) << undisturbed;
@@ -95,7 +100,7 @@ void submit_one_task(const Cluster& cluster, const std::string& id) {
                                           "--rounds=1",
                                           "--epochs=1000000",
                                           "--hidden=24",
-                                          "--eta=0.0001",
+                                          "--learning-rate=0.0001",
                                           "--min-loss-change=0",
                                           "--id=" + id,
                                           "--no-wait"});

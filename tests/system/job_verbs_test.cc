@@ -79,8 +79,6 @@ TEST(JobVerbs, ProfileAccountsForAllTime) {
   const Ended table = cluster.client({"job", "show", "one", "--profile"});
   EXPECT_EQ(table.code, 0) << table.err;
   EXPECT_NE(table.out.find("speed-up "), std::string::npos) << table.out;
-  EXPECT_NE(cluster.client({"job", "show", "one", "--plot", "a.svg"}).err.find("use --profile"),
-            std::string::npos);
   EXPECT_EQ(cluster.client({"job", "show", "none", "--profile"}).code, 6);
 }
 

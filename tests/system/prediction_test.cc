@@ -136,7 +136,7 @@ TEST(WidePredictions, AreIdenticalForConcurrentClients) {
                                         "1",
                                         "--hidden",
                                         "8",
-                                        "--eta",
+                                        "--learning-rate",
                                         "0.01"});
   ASSERT_EQ(trained.code, 0) << trained.err;
   directory.write("rows.csv", rows(2700, ""));

@@ -62,7 +62,7 @@ class Tables : public testing::Test {
             "16",
             "--optimizer",
             "adam",
-            "--eta",
+            "--learning-rate",
             "0.02",
             "--rounds",
             "10",
@@ -73,7 +73,7 @@ class Tables : public testing::Test {
     return {"--standardize",
             "--hidden",
             "24",
-            "--eta",
+            "--learning-rate",
             learning_rate,
             "--rounds",
             "10",
@@ -253,9 +253,17 @@ TEST_F(Tables, TheBestRoundIsTheResult) {
   const std::string table = file("t.csv", 400, [&](double x, double y, int kind) {
     return as_numbers(x, y, drawn_ % 5 == 0 ? 1 - kind : kind);
   });
-  const json job = cluster_.ask(train(
-      table,
-      {"--hidden", "16", "--optimizer", "adam", "--eta", "1", "--rounds", "30", "--epochs", "1"}));
+  const json job = cluster_.ask(train(table,
+                                      {"--hidden",
+                                       "16",
+                                       "--optimizer",
+                                       "adam",
+                                       "--learning-rate",
+                                       "1",
+                                       "--rounds",
+                                       "30",
+                                       "--epochs",
+                                       "1"}));
   for (const json& round : job.at("rounds")) {
     EXPECT_LE(job.at("validation_error"), round.at("validation_error"));
   }

@@ -107,8 +107,9 @@ TEST_F(TlsCluster, NodeCertificateCannotActAsCoordinator) {
 TEST_F(TlsCluster, ViewerIsReadOnly) {
   certificates_.add_user("alice");
   const Cluster cluster(secure());
-  const Words job = with(with({"job", "submit", "train", "--data"}, {GRADMILL_LETTERS}),
-                         {"--rounds", "1", "--epochs", "1", "--hidden", "4", "--eta", "0.0001"});
+  const Words job =
+      with(with({"job", "submit", "train", "--data"}, {GRADMILL_LETTERS}),
+           {"--rounds", "1", "--epochs", "1", "--hidden", "4", "--learning-rate", "0.0001"});
   const std::string model = certificates_.path("model.safetensors");
   EXPECT_EQ(client(cluster, with(job, {"--id", "one"}), as("operator")).code, 0);
 

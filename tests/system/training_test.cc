@@ -216,7 +216,7 @@ TEST(Jobs, AreSubmittedByOptionsAlone) {
                                "--rounds=2",
                                "--epochs=10",
                                "--hidden=24",
-                               "--eta=0.0001",
+                               "--learning-rate=0.0001",
                                "--id=one",
                                "--no-wait"});
   EXPECT_EQ(submitted.code, 0) << submitted.err;

@@ -240,13 +240,13 @@ class AsTheCommandLine(Case):
         self.ok(f"DELETE nodes/{self.node.address}")
         for n, (fields, options) in enumerate([
             ({}, ""),
-            ({"preset": "accurate", "balanced": True, "seed": 7}, "--preset accurate --class-weight balanced --seed 7"),
+            ({"preset": "accurate", "class_weight": "balanced", "seed": 7}, "--preset accurate --class-weight balanced --seed 7"),
             ({"search": 4, "metric": "auc", "validation_id": data}, "--search 4 --metric auc --validation fruit.csv"),
-            ({"columns": {"label": "weight", "task": "regression", "ignore": ["picked"], "weight": "price"}},
-             "--label weight --task regression --ignore picked --weight price"),
+            ({"label": "weight", "task": "regression", "ignore": ["picked"], "sample_weight": "price"},
+             "--label weight --task regression --ignore picked --sample-weight price"),
             ({"epochs": 9, "batch_size": 8, "learning_rate": 0.02}, "--epochs 9 --batch-size 8 --learning-rate 0.02"),
-            ({"columns": {"group": "colour"}}, "--group colour"),
-            ({"columns": {"time": "picked", "types": {"colour": "text"}}}, "--time picked --as colour=text"),
+            ({"group": "colour"}, "--group colour"),
+            ({"time": "picked", "as": {"colour": "text"}}, "--time picked --as colour=text"),
         ]):
             self.client("job", "submit", "train", "--data", "fruit.csv", "--id", f"local{n}", "--no-wait", *options.split())
             expected = self.take_plan(f"local{n}")
@@ -379,7 +379,7 @@ class Lists(Case):
         self.headers = self.add_user("admin")
         viewer = self.add_user("viewer")
         data = self.ok("POST data?name=t.csv", b"x,y\n1,secret\n2,secret\n3,secrets\n4,secrets\n", {"Content-Type": "text/csv"})["data_id"]
-        self.refused(400, "secret", "POST jobs", {"job_id": "bad", "data_id": data, "task": "regression", "share": 2})
+        self.refused(400, "secret", "POST jobs", {"job_id": "bad", "data_id": data, "task": "regression", "weight": 2})
         self.assertIn("secret", self.ok("GET jobs/bad")["message"])
         for path in ("jobs", "jobs/bad", "jobs/bad/logs", "jobs/bad/specification"):
             self.assertNotIn("secret", str(self.ok("GET " + path, headers=viewer)))

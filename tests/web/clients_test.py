@@ -32,7 +32,7 @@ class Curl(Case):
         self.assertRegex(shell(self, lines_of(self, "docs/how-to/http.md", "## Train")), '(?s)"state":"succeeded".*"label": "plum"')
         shell(self, lines_of(self, "docs/how-to/http.md", "## Predict a large file"))
         self.assertIn("predicted kind", (self.folder / "predictions.csv").read_text())
-        self.client("job", "submit", "train", "--data", ROOT / "data/letters", *"--rounds 1 --epochs 1 --hidden 4 --eta 0.0001".split())
+        self.client("job", "submit", "train", "--data", ROOT / "data/letters", *"--rounds 1 --epochs 1 --hidden 4 --learning-rate 0.0001".split())
         self.client("model", "promote", "letters@1", "--force")
         label = self.client("predict", "letters", "--row", "2,8,3,5,1,8,13,0,6,6,10,8,0,8,0,8")["predictions"][0]["label"]
         self.assertIn(f'"label": "{label}"', shell(self, lines_of(self, "docs/how-to/http.md", "## Predict")))
@@ -158,7 +158,7 @@ class OpenInference(Case):
             (self.folder / "close" / name).write_text("0.001,0.002,0\n0.002,0.001,1\n" * 20)
         for model, more in (("classes", ""), ("regression", "--objective squared-error")):
             self.client("job", "submit", "train", "--data", "close", "--model", model,
-                        *f"--rounds 1 --epochs 1 --hidden 32 --eta 0.001 --standardize {more}".split())
+                        *f"--rounds 1 --epochs 1 --hidden 32 --learning-rate 0.001 --standardize {more}".split())
 
         def request(rows, names, **more):
             return {"inputs": [{"name": "features", "shape": [len(rows), 2], "datatype": "FP32", "data": rows}],

@@ -135,7 +135,7 @@ class Evaluation(Case):
     def test_a_time_budget_and_invalid_options(self):
         self.ok(f"DELETE nodes/{self.node.address}")
         job = {"data_id": self.upload()}
-        self.assertIn("the budget allows", str(self.ok("POST jobs", {**job, "budget_seconds": 36_000})["notes"]))
-        self.refused(400, "omit it or 'search'", "POST jobs", {**job, "budget_seconds": 60, "search": 4})
+        self.assertIn("the budget allows", str(self.ok("POST jobs", {**job, "budget": 36_000})["notes"]))
+        self.refused(400, "omit it or 'search'", "POST jobs", {**job, "budget": 60, "search": 4})
         for field in ("epochs", "batch_size", "learning_rate", "budget"):
             self.refused(400, f"'{field}'", "POST jobs", {**job, field: -1})

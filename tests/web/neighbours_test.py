@@ -68,7 +68,7 @@ class Submissions(Case):
         self.start(nodes=2)
         table = self.folder / "few.csv"
         table.write_bytes(fruit(60))
-        train = ("job", "submit", "train", "--data", table, "--hidden", "4", "--rounds", "1", "--eta", "0.00001", "--min-loss-change", "0")
+        train = ("job", "submit", "train", "--data", table, "--hidden", "4", "--rounds", "1", "--learning-rate", "0.00001", "--min-loss-change", "0")
         self.client(*train, "--epochs", "99999999", "--id", "long", "--no-wait")
         eventually(lambda: self.ok("GET timeline?job_id=long")["spans"])
         for _ in range(65):
@@ -221,7 +221,7 @@ class Submissions(Case):
         self.start()
         (self.folder / "few.csv").write_bytes(fruit())
         for seed, job in enumerate(("unread", "lost", "kept")):  # Cancelled jobs register no model.
-            self.client(*f"job submit train --data few.csv --hidden 64 --rounds 100000 --epochs 10 --eta 0.00001 --seed {seed} --id {job} --no-wait".split())
+            self.client(*f"job submit train --data few.csv --hidden 64 --rounds 100000 --epochs 10 --learning-rate 0.00001 --seed {seed} --id {job} --no-wait".split())
             eventually(lambda: self.ok(f"GET jobs/{job}")["round"] > 0)
             self.client("job", "cancel", job)
         lost = subprocess.run(["prlimit", "--fsize=1000", BIN / "gradmill", "job", "output", "lost", "--output", "lost.safetensors",
@@ -246,7 +246,7 @@ class Submissions(Case):
         self.start()
         (self.folder / "few.csv").write_bytes(fruit())
         self.client("job", "submit", "train", "--data", "few.csv", "--hidden", "4", "--rounds", "100000", "--epochs", "100",
-                    "--eta", "0.00001", "--id", "j", "--no-wait")
+                    "--learning-rate", "0.00001", "--id", "j", "--no-wait")
         eventually(lambda: self.ok("GET jobs/j")["round"] > 0)
         self.client("node", "leave", self.node.address)
         self.client("job", "pause", "j")
@@ -282,7 +282,7 @@ class Downloads(Case):
         super().setUp()
         self.start()
         (self.folder / "fruit.csv").write_bytes(fruit(10))
-        self.client(*"job submit train --data fruit.csv --rounds 1 --epochs 1 --hidden 3000,3000 --eta 1e-9".split())
+        self.client(*"job submit train --data fruit.csv --rounds 1 --epochs 1 --hidden 3000,3000 --learning-rate 1e-9".split())
         self.client("model", "promote", "fruit@1", "--force")  # It has learned nothing.
 
     def test_stalled_downloads_do_not_block_others(self):

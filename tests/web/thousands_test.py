@@ -15,7 +15,7 @@ class Thousands(Case):
     def test_pagination_scales_and_lagging_subscribers_get_a_reset(self):
         self.start()
         (self.folder / "few.csv").write_text("1,0\n3,0\n7,1\n9,1\n" * 2)
-        self.client(*"job submit train --data few.csv --rounds 2000 --epochs 1 --hidden 1 --eta 0.001 --id long --model few".split())
+        self.client(*"job submit train --data few.csv --rounds 2000 --epochs 1 --hidden 1 --learning-rate 0.001 --id long --model few".split())
         self.ok("GET jobs/long/logs")  # Once this is answered, the last events are durable.
         log = self.ok("GET jobs/long/logs?last=200")
         self.assertEqual((len(log["events"]), log["ended"]), (200, True))

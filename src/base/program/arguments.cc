@@ -246,8 +246,8 @@ CommandLine& CommandLine::visibility(Visibility level) {
   return *this;
 }
 
-CommandLine& CommandLine::alias(const std::string& name, const std::string& primary) {
-  aliases_[name] = primary.empty() ? options_.back().name : primary;
+CommandLine& CommandLine::alias(const std::string& name) {
+  aliases_[name] = options_.back().name;
   return *this;
 }
 

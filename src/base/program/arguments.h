@@ -78,7 +78,6 @@ struct Completion;
 enum class Visibility {
   kCommon,    ///< In every help.
   kAdvanced,  ///< Only by the flag --help-all, which the command must declare, and by completion.
-  kHidden,    ///< Nowhere.
 };
 
 /// Declares the arguments of a program or command, and derives its parser, help text and shell
@@ -104,9 +103,9 @@ class CommandLine {
                       const std::string& value,
                       std::optional<std::string> default_value,
                       const std::string& help);
-  /// Accepts `name` as another spelling of `primary`, by default the latest option. Arguments and
-  /// messages use the primary name; the help and shell completion do not list aliases.
-  CommandLine& alias(const std::string& name, const std::string& primary = "");
+  /// Accepts `name` as another spelling of the latest option. Arguments and messages use the
+  /// primary name; the help and shell completion do not list aliases.
+  CommandLine& alias(const std::string& name);
   /// Sets the shell completion candidates of the most recently added argument. They are not
   /// enforced.
   CommandLine& values(std::span<const std::string_view> names);

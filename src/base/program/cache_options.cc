@@ -14,8 +14,7 @@ void add_cache_options(CommandLine& line) {
               "DIR",
               std::nullopt,
               "directory for the disk cache (default: TMPDIR, or /var/tmp)")
-      .option("--cache-size", "SIZE", "8GiB", "disk space for cached shards and weights")
-      .alias("--cache-bytes");
+      .option("--cache-size", "SIZE", "8GiB", "disk space for cached shards and weights");
 }
 
 CacheOptions read_cache_options(const Arguments& arguments) {

@@ -106,7 +106,7 @@ Completion CommandLine::completion(const std::vector<std::string>& words,
     argument = &positionals_[before.positionals];
   } else if (argument == nullptr) {
     for (const Option& option : options_) {
-      if (option.visibility != Visibility::kHidden && !before.arguments.given(option.name)) {
+      if (!before.arguments.given(option.name)) {
         request.values.push_back(option.name);
       }
     }

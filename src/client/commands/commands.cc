@@ -184,7 +184,6 @@ CommandLine positional_command_line() {
       .optional_positional("<h>", "hidden layer sizes, e.g. 24 or 256,128")
       .optional_positional("<eta>", "learning rate; see --learning-rate");
   add_training_options(line);
-  add_weight_option(line);
   line.epilogue(std::string("With --preset, the arguments after <dir> are optional.\n"
                             "client also accepts all gradmill commands; see gradmill --help.\n\n") +
                 kExitCodesHelp);

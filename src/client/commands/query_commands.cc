@@ -86,17 +86,11 @@ Query list_jobs(const Arguments& given) {
 void add_job_show_arguments(CommandLine& line) {
   add_job_argument(line);
   line.flag("--explain", "show which nodes run the job's tasks, and why others do not")
-      .flag("--profile", "show a timing breakdown and the parallel speed-up")
-      .visibility(program::Visibility::kHidden)
-      .option("--plot", "FILE", std::nullopt, "")
-      .visibility(program::Visibility::kCommon);
+      .flag("--profile", "show a timing breakdown and the parallel speed-up");
 }
 
 Query show_job(const Arguments& given) {
   const std::string& job = given.text(kJob);
-  require_input(!given.given("--plot"),
-                "--plot: was withdrawn; use --profile, the job's timeline in the web UI, or the "
-                "CSV file of train --timing");
   if (given.flag("--explain") && given.flag("--profile")) {
     throw_conflict("--explain", "--profile");
   }

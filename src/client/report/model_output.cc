@@ -33,12 +33,10 @@ void check_model_output(const std::string& path) {
   if (!exchange::has_model_extension(path)) {
     throw invalid_input("--output: " + path + ": a model file must end in .safetensors or .onnx");
   }
-  static_cast<void>(exchange::model_format_of(path));  // Refuses a withdrawn format.
 }
 
 void check_guarded_output(const std::string& path) {
   check_writable("--output", path);
-  static_cast<void>(exchange::model_format_of(path));
   std::error_code failure;
   if (std::filesystem::file_size(path, failure) > 0 && !failure &&
       !exchange::is_gradmill_model(path)) {

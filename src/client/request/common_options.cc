@@ -222,8 +222,8 @@ std::int32_t read_priority(const program::Arguments& arguments) {
       arguments.signed_integer("--priority", -kPriorityMax, kPriorityMax));
 }
 
-std::uint32_t read_job_weight(const program::Arguments& arguments, const std::string& option) {
-  return static_cast<std::uint32_t>(arguments.integer(option, 1, kWeightMax));
+std::uint32_t read_job_weight(const program::Arguments& arguments) {
+  return static_cast<std::uint32_t>(arguments.integer("--share", 1, kWeightMax));
 }
 
 void throw_conflict(const std::string& option, const std::string& other) {

@@ -83,8 +83,7 @@ void add_job_options(program::CommandLine& line);
 /// Returns the value of --id, or a new random job ID if the option is absent.
 [[nodiscard]] std::string read_job_id(const program::Arguments& arguments);
 [[nodiscard]] std::int32_t read_priority(const program::Arguments& arguments);
-[[nodiscard]] std::uint32_t read_job_weight(const program::Arguments& arguments,
-                                            const std::string& option = "--share");
+[[nodiscard]] std::uint32_t read_job_weight(const program::Arguments& arguments);
 
 /// Throws Error(kInvalidInput) stating that two options cannot be used together.
 [[noreturn]] void throw_conflict(const std::string& option, const std::string& other);

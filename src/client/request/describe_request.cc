@@ -18,7 +18,6 @@ std::optional<Request> parse_describe(const std::vector<std::string>& words) {
       add_table_option(line, option);
     }
   }
-  line.alias("--weight", "--sample-weight");
 
   line.epilogue("This command runs locally. It needs a coordinator only for store:NAME.\n");
   DescribeRequest request;

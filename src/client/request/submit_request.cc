@@ -41,7 +41,6 @@ std::optional<Request> parse_train_job(const Words& words) {
               "training data: a table, or a directory of tables such as train* and valid*")
       .flag("--no-wait", "return after submitting; see " + program_name() + " job follow");
   add_training_options(line);
-  add_weight_option(line);
   const std::optional<Arguments> arguments = line.parse(words);
   if (!arguments) {
     return std::nullopt;
@@ -79,7 +78,6 @@ std::optional<Request> parse_predict_file(const Words& words) {
   add_item_options(line);
   add_text_label_option(line);
   add_job_options(line);
-  line.alias("--weight", "--share");
   const std::optional<Arguments> arguments = parse_common(line, words, request);
   if (!arguments) {
     return std::nullopt;

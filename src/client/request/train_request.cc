@@ -22,8 +22,7 @@ std::optional<Request> parse_train(const std::vector<std::string>& words) {
   add_local_option(line);
   add_coordinator_option(line);
   add_training_options(line);
-  line.alias("--weight", "--sample-weight")
-      .option("--threads",
+  line.option("--threads",
               "N",
               std::nullopt,
               "threads for local training (default: OMP_NUM_THREADS, or all cores)");

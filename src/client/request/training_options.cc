@@ -77,10 +77,6 @@ void add_training_options(program::CommandLine& line) {
         .visibility(option.is_common ? Visibility::kCommon : Visibility::kAdvanced);
     add_table_option(line, option);
   }
-  for (const pipeline::WithdrawnOption& option : pipeline::withdrawn_options()) {
-    line.visibility(Visibility::kHidden)
-        .option(command_line_spelling(option.name), "X", std::nullopt, "");
-  }
   line.group("Job and connection")
       .visibility(Visibility::kAdvanced)
       .option("--timing", "FILE", std::nullopt, "write round and task durations as CSV");
@@ -88,27 +84,11 @@ void add_training_options(program::CommandLine& line) {
   add_common_options(line);
 }
 
-void add_weight_option(program::CommandLine& line) {
-  line.visibility(program::Visibility::kHidden).option("--weight", "N", std::nullopt, "");
-}
-
 TrainRequest read_training_options(const program::Arguments& arguments) {
-  for (const pipeline::WithdrawnOption& option : pipeline::withdrawn_options()) {
-    if (arguments.given(command_line_spelling(option.name))) {
-      pipeline::check_not_withdrawn(option.name);
-    }
-  }
   TrainRequest request;
   read_common_options(arguments, request);
   request.priority = {read_priority(arguments), read_job_weight(arguments)};
-  OptionValues values = given_options(arguments);
-  if (arguments.given("--weight") && parse_real<double>(arguments.text("--weight"))) {
-    check_given_once(arguments, "--share", "--weight");
-    request.priority.weight = read_job_weight(arguments, "--weight");
-  } else if (arguments.given("--weight")) {
-    check_given_once(arguments, "--sample-weight", "--weight");
-    values["sample_weight"] = arguments.text("--weight");
-  }
+  const OptionValues values = given_options(arguments);
   if (arguments.given("--targets") && !parse_real<double>(arguments.text("--targets"))) {
     throw invalid_input("--targets: " + program::in_quotes(arguments.text("--targets")) +
                         " is not a number of columns; did you mean '--target'?");

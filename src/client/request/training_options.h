@@ -9,10 +9,6 @@ namespace gradmill::client {
 /// Adds the training options. The caller adds the arguments for the coordinator and the input data.
 void add_training_options(program::CommandLine& line);
 
-/// Adds the former --weight of `job submit train` and of the positional form, as a hidden option. A
-/// number means --share, and any other value means --sample-weight.
-void add_weight_option(program::CommandLine& line);
-
 /// Builds a training request, except for the coordinator and the input tables. The positional
 /// arguments <rounds>, <epochs>, <h> and <eta> are equivalent to their named options. Throws
 /// Error(kInvalidInput).

@@ -46,7 +46,7 @@ formats::ModelFile with_hashed_terms(formats::ModelFile model) {
 }  // namespace
 
 bool has_model_extension(const std::string& path) {
-  return path.ends_with(".safetensors") || path.ends_with(".onnx") || path.ends_with(".npz");
+  return path.ends_with(".safetensors") || path.ends_with(".onnx");
 }
 
 bool is_gradmill_model(const std::string& path) try {
@@ -67,14 +67,6 @@ bool is_gradmill_model(const std::string& path) try {
 }
 
 ModelFormat model_format_of(const std::string& path) {
-  if (path.ends_with(".npz")) {
-    throw invalid_input(Diagnostic{
-        .code = "withdrawn_format",
-        .message = path +
-                   ": models are no longer stored as .npz; use .safetensors, which the "
-                   "safetensors package opens in NumPy. gradmill 0.3 converts existing files: "
-                   "gradmill model export OLD.npz --output NEW.safetensors"});
-  }
   return path.ends_with(".onnx") ? ModelFormat::kOnnx : ModelFormat::kSafetensors;
 }
 

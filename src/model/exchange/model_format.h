@@ -9,14 +9,13 @@ namespace gradmill::exchange {
 
 enum class ModelFormat { kSafetensors, kOnnx };
 
-/// Returns whether `path` ends in .safetensors, .onnx or the withdrawn .npz.
+/// Returns whether `path` ends in .safetensors or .onnx.
 [[nodiscard]] bool has_model_extension(const std::string& path);
 
 /// Returns whether the file is a model written by any version of gradmill; false if unreadable.
 [[nodiscard]] bool is_gradmill_model(const std::string& path);
 
-/// Returns the format implied by the extension of `path`, defaulting to safetensors. Throws
-/// Error(kInvalidInput) for .npz.
+/// Returns the format implied by the extension of `path`, defaulting to safetensors.
 [[nodiscard]] ModelFormat model_format_of(const std::string& path);
 
 /// Throws Error(kInvalidInput) if the format of `path` cannot hold this kind of model. Does not

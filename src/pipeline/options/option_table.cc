@@ -110,9 +110,6 @@ Option hyperparameter_row(std::string_view key, Option row = {}) {
     row.scopes.push_back(ml::has_classes(*parameter.objective) ? &scope::kClassification
                                                                : &scope::kRegression);
   }
-  if (ml::option_name(key).substr(2) != key) {
-    row.aliases.emplace_back(key);  // Version 0.1 used the keys as option names.
-  }
   row.store = [&parameter](Target to, Value value) {
     parameter.set(to.rule, value.number());
     to.given.emplace(parameter.name);
@@ -450,7 +447,6 @@ std::vector<Option> round_rows() {
        .help = "learning rate of the server optimiser",
        .default_text = "automatic; manual: 1",
        .scopes = {&scope::kRounds},
-       .aliases = {"server_eta"},
        .store = [](Target to, Value value) { to.server.learning_rate = value.number(); }},
       {.name = "server_momentum",
        .type = OptionType::kNumber,
@@ -562,26 +558,6 @@ const Option* find_option(std::string_view name) {
   return found == option_table().end() ? nullptr : &*found;
 }
 
-std::span<const WithdrawnOption> withdrawn_options() {
-  constexpr const char* kStragglers =
-      "omit it, because the coordinator copies the tasks of slow nodes to idle ones";
-  static constexpr auto kAll = std::to_array<WithdrawnOption>({
-      {"init_from",
-       "train a new model on the old and the new rows, or use warm_start of MLPClassifier or "
-       "MLPRegressor in Python"},
-      {"quorum", kStragglers},
-      {"round_deadline", kStragglers},
-  });
-  return kAll;
-}
-
-void check_not_withdrawn(const std::string& name) {
-  if (const std::string alternative = alternative_to_option(name); !alternative.empty()) {
-    throw invalid_input(Diagnostic{
-        .code = "withdrawn_option", .option = name, .message = "was withdrawn; " + alternative});
-  }
-}
-
 void check_scope(const OptionValues& values, const OptionScope& scope, bool is_in_scope) {
   for (const Option& option : option_table()) {
     if (!is_in_scope && option.has_scope(scope) && values.contains(option.name)) {
@@ -595,15 +571,6 @@ void check_scope(const OptionValues& values, const OptionScope& scope, bool is_i
 }
 
 }  // namespace gradmill::pipeline
-
-std::string gradmill::alternative_to_option(const std::string& name) {
-  for (const pipeline::WithdrawnOption& option : pipeline::withdrawn_options()) {
-    if (name == option.name) {
-      return option.alternative;
-    }
-  }
-  return "";
-}
 
 std::vector<gradmill::OptionInfo> gradmill::list_training_options() {
   std::vector<OptionInfo> all;

@@ -51,15 +51,4 @@ struct Option {
 /// Returns the option with this name, or null. Thread-safe.
 [[nodiscard]] const Option* find_option(std::string_view name);
 
-/// An option of an earlier release. Interfaces accept its name only to report the alternative.
-struct WithdrawnOption {
-  const char* name;
-  const char* alternative;
-};
-
-[[nodiscard]] std::span<const WithdrawnOption> withdrawn_options();
-
-/// Throws Error(kInvalidInput), with the code "withdrawn_option", if `name` is a WithdrawnOption.
-void check_not_withdrawn(const std::string& name);
-
 }  // namespace gradmill::pipeline

@@ -31,7 +31,6 @@ Error conflicting_options(const std::string& option,
 /// Validates `values`, and stores them over the defaults in `options`.
 TrainingOptions with_values(TrainingOptions options, const OptionValues& values) {
   for (const auto& [name, text] : values) {
-    check_not_withdrawn(name);
     const Option* const option = find_option(name);
     if (option == nullptr) {
       throw invalid_input(

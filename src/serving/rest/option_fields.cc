@@ -20,33 +20,6 @@ bool takes_option(const wire::StructDescription& request, const pipeline::Option
          option.group == pipeline::kFileOptions;
 }
 
-/// Rewrites the fields of version 0.2, which remain as undocumented aliases.
-ordered_json with_current_names(const ordered_json& fields) {
-  ordered_json renamed = ordered_json::object();
-  const auto add = [&](const std::string& name, const ordered_json& value) {
-    if (renamed.contains(name)) {
-      throw invalid_option(name, "is given twice");
-    }
-    renamed[name] = value;
-  };
-  for (const auto& [name, value] : fields.items()) {
-    if (name == "columns" && value.is_object()) {
-      for (const auto& [key, inner] : value.items()) {
-        add(key == "types" ? "as" : key == "weight" ? "sample_weight" : key, inner);
-      }
-    } else if (name == "balanced" && value.is_boolean()) {
-      add("class_weight", value.get<bool>() ? "balanced" : "");
-    } else {
-      add(name == "budget_seconds" ? "budget"
-          : name == "validation"   ? "validation_id"
-          : name == "share"        ? "weight"
-                                   : name,
-          value);
-    }
-  }
-  return renamed;
-}
-
 /// Converts a value to the text that parse_training_options() validates.
 std::string option_text(const pipeline::Option& option, const ordered_json& value) {
   const auto scalar = [&](const ordered_json& element) {
@@ -111,10 +84,6 @@ ordered_json option_schema(const pipeline::Option& option) {
 void gather_option_fields(const wire::StructDescription& request, ordered_json& fields) {
   if (!takes_options(request)) {
     return;
-  }
-  fields = with_current_names(fields);
-  for (const auto& field : fields.items()) {
-    pipeline::check_not_withdrawn(field.key());
   }
   if (fields.contains("options")) {
     throw invalid_input("'options' is unknown; give each option as a field of the request");

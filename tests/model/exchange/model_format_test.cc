@@ -37,8 +37,6 @@ class ModelFormatTest : public testing::Test {
 
 TEST_F(ModelFormatTest, IsSelectedByTheExtension) {
   EXPECT_EQ(model_format_of("m.safetensors"), ModelFormat::kSafetensors);
-  EXPECT_THAT(error_of([] { return model_format_of("/a.onnx/m.npz"); }),
-              StartsWith("/a.onnx/m.npz: models are no longer stored as .npz; use .safetensors"));
   EXPECT_EQ(model_format_of("m.npz.onnx"), ModelFormat::kOnnx);
   for (const std::string path : {"", "m", "npz", "m.npy", "m.npz/", "m.NPZ", "m.onnx.gz"}) {
     EXPECT_FALSE(has_model_extension(path)) << path;
