@@ -32,7 +32,7 @@ cat <<'END'
 # Command-line options
 
 `docs/options.sh` generates this page from the programs' `--help` and `--help-all`. The training options have the same
-names, with underscores, in [the HTTP API, C++ and Python](training.md#options-in-each-interface).
+names, with underscores, in [the HTTP API, C++ and Python](../design/training.md#options-in-each-interface).
 
 A duration is a number followed by `ms`, `s`, `min`, `h` or `d`. An IPv6 address needs brackets wherever a port may
 follow, as in `[::1]:9000`. The job ID `latest` refers to the most recent job. JSON output uses UTC and text output uses local time.
