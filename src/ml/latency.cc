@@ -3,6 +3,10 @@
 namespace gradmill::ml {
 namespace {
 
+// The coefficients below are a non-negative least-squares fit of relative errors to the output of
+// bench/workflow/row_latency, for 40 models of 2 to 110 microseconds on one core of an AMD Zen 3.
+// Measured times were 0.68 to 1.55 times the estimate, and 1.96 times for one model of text and
+// dates. Parsing those, and the network that scales prediction intervals, are not counted.
 constexpr double kNanosecond = 1e-9;
 
 }  // namespace

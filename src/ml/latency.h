@@ -1,5 +1,5 @@
 // Estimates the time to predict one row from counted operations. An estimate is the same on every
-// machine, so a choice that depends on it is reproducible. bench/NOTES.md has the calibration.
+// machine, so a choice that depends on it is reproducible.
 #pragma once
 
 #include <span>

@@ -15,6 +15,7 @@ inline namespace GRADMILL_ISA {
 
 /// The largest share of non-zero elements at which a sparse product of a whole panel is faster than
 /// a dense one. With AVX-512, a panel's four accumulators cannot hide the latency of an FMA.
+/// The value for AVX2 is measured on Zen 3, and the value for AVX-512 is an estimate.
 inline constexpr std::size_t kSparsePercentMax = kRegisterBytes == 64 ? 40 : 70;
 
 /// Returns `sum`, with +0 for -0.

@@ -1,5 +1,4 @@
-// Turns descriptions of networks into training configurations for a table. bench/NOTES.md has the
-// experiments behind their hyperparameters.
+// Turns descriptions of networks into training configurations for a table.
 #pragma once
 
 #include <array>

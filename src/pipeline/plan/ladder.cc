@@ -14,6 +14,10 @@ namespace {
 
 using enum Statistics;
 
+// The default networks and the head of each portfolio follow a greedy selection among 43 candidates
+// on 29 public tables, which weighed a candidate's validation gain against its CPU time. The tail
+// of each portfolio and the search space are chosen for variety.
+
 /// Class labels are mostly noisy, so small networks that select their inputs do best.
 std::vector<NetworkRecipe> default_classifiers(const DataShape& data) {
   return {

@@ -1,6 +1,6 @@
 // The order in which the presets try candidates. `auto` trains the first few, and `accurate`,
 // `best` and a budget go on through a fixed portfolio (Salinas and Erickson 2023) into a random
-// search (Bergstra and Bengio 2012). bench/NOTES.md has the experiments behind the order.
+// search (Bergstra and Bengio 2012).
 #pragma once
 
 #include <cstdint>

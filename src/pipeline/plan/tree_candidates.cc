@@ -46,6 +46,7 @@ std::vector<std::uint32_t> inputs_at(std::span<const std::size_t> positions,
 }
 
 /// Sets the limit on rounds, and a learning rate with which that many are usually enough.
+/// Rates of 0.06 and 0.12 give a blend nearly the same loss, and the higher takes half the time.
 void set_rounds(ml::TreeConfig& config, std::uint32_t rounds) {
   config.rounds = rounds;
   config.learning_rate = std::min(0.3, 40.0 / rounds);

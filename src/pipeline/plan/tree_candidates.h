@@ -1,4 +1,4 @@
-// The boosted trees of the default recipe. bench/NOTES.md has the experiments behind them.
+// The boosted trees of the default recipe.
 #pragma once
 
 #include <vector>
