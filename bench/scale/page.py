@@ -42,6 +42,9 @@ def _loss(part: Record) -> Iterator[str]:
            "and stops early. The time limit of H2O-3's AutoML is the CPU time that gradmill took, and excludes reading and "
            "predicting. Its mean omits the tables on which it had no model in time.")
     yield loss_summary(part)
+    if "sepsis" in part["tables"]:
+        yield ("The patients of `sepsis` have no ID column, so LightGBM's early stopping overfits, whereas gradmill "
+               "keeps each patient in one fold. That gain dominates the mean.")
     yield markdown(("Table", "Metric", "gradmill", "LightGBM", "H2O-3", "gradmill, CPU s", "LightGBM, CPU s", "H2O-3, s"), (
         [name, run["metric"], *(number(run[system]["loss"]) if run[system]["loss"] else "" for system in SYSTEMS),
          *(number(run[system]["cpu_seconds"]) for system in SYSTEMS[:2]), number(run["H2O-3"]["seconds"])]
