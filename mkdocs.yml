@@ -34,6 +34,7 @@ markdown_extensions:
   - toc: {permalink: true}
 
 exclude_docs: |
+  /diagnostic_codes.*
   /man/
   /options.sh
   /python_reference.py
