@@ -148,7 +148,7 @@ std::vector<std::string_view> top_level_names() {
 
 constexpr const char* kExamplesHelp = R"(
 Examples:
-  gradmill train houses.csv --target price
+  gradmill train houses.csv --label price
   gradmill predict houses.safetensors new.csv --output prices.csv
   gradmill up
 )";
