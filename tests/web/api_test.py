@@ -272,7 +272,7 @@ class AsTheCommandLine(Case):
             self.assertEqual(f"gradmill: {self.ask(f'GET {noun}s/no').body['detail']}\n", self.client(noun, "show", "no", code=6))
 
     def test_csv_response_preserves_the_input_dialect(self):
-        self.train(columns={"label": "price"}, metric="mae")
+        self.train(label="price", metric="mae")
         self.assertEqual([list(self.ok("GET " + kind)[kind][0]["metric"]) for kind in ("jobs", "models")], [["mae"]] * 2)
         names, row = "no;weight;colour;picked;kind", '007;120,50;"a;""b";2024-05-17;äpfel'
         for encoding in ("cp1252", "utf-16"):
@@ -285,7 +285,7 @@ class AsTheCommandLine(Case):
         table = "\n".join(["message,urgent,desk", *(",".join([text, *pair]) for text, pair in zip(texts, truth))]).encode()
         (self.folder / "mail.csv").write_bytes(table)
         data = self.upload(table, "mail.csv")
-        self.train(data_id=data, columns={"label": "urgent,desk"})
+        self.train(data_id=data, label="urgent,desk")
         self.assertEqual([column["type"] for column in self.ok("GET models/mail/columns")["columns"]], ["text"])
         rows = self.ok("POST predictions", {"model": "mail", "rows": [[text] for text in texts]})["predictions"]
         self.assertEqual([row["labels"] for row in rows], truth)
@@ -306,7 +306,7 @@ class AsTheCommandLine(Case):
         self.assertEqual(self.ok("GET jobs/batch/predictions")["predictions"][0]["values"], rows[0]["values"])
 
     def test_residuals_are_those_of_the_metric(self):
-        job = self.train(columns={"label": "price"})
+        job = self.train(label="price")
         self.ok("DELETE jobs/" + job["job_id"])
         pairs = self.ok("GET models/fruit/residuals")
         errors = [abs(a - b) for a, b in zip(pairs["actual"], pairs["predicted"])]

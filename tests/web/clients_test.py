@@ -96,7 +96,7 @@ class OpenInference(Case):
     def test_tensors_and_rows_give_the_same_predictions(self):
         self.start()
         self.train()
-        self.train(model="numbers", columns={"ignore": ["colour", "picked"]})
+        self.train(model="numbers", ignore=["colour", "picked"])
 
         def inputs(model):
             return [tuple(tensor.values()) for tensor in self.ok(f"GET /v2/models/{model}")["inputs"]]
@@ -182,7 +182,7 @@ class OpenInference(Case):
 
     def test_a_binary_float_finds_its_category(self):
         self.start()
-        self.train(data_id=self.upload(b"dose,y\n" + b"0.1,p\n0.2,q\n0.3,q\n" * 20, "doses.csv"), columns={"types": {"dose": "category"}})
+        self.train(data_id=self.upload(b"dose,y\n" + b"0.1,p\n0.2,q\n0.3,q\n" * 20, "doses.csv"), **{"as": {"dose": "category"}})
         tensor, line = {"name": "dose", "shape": [1], "datatype": "FP32"}, "POST /v2/models/doses/infer"
         head = json.dumps({"inputs": [{**tensor, "parameters": {"binary_data_size": 4}}]}).encode()
         self.assertEqual(self.ok(line, head + struct.pack("<f", 0.1), {"Inference-Header-Content-Length": len(head)}),

@@ -32,7 +32,7 @@ class Evaluation(Case):
         self.assertEqual(self.ok("POST data:sample")["data_id"], data)
         names, *rows = csv.reader(io.StringIO(self.ok("GET files/samples%2Fpenguins.csv").decode().replace("NA", "")))
         self.assertEqual(self.ok(f"POST data/{data.replace('/', '%2F')}:describe")["preview"], rows[:10])
-        job = self.train(data_id=data, epochs=20, columns={"label": "sex"})
+        job = self.train(data_id=data, epochs=20, label="sex")
         for kind in ("jobs", "models"):
             listed = self.ok("GET " + kind)[kind][0]["metrics"]
             self.assertEqual(listed, {name: value for name, value in job["metrics"].items() if " of " not in name})
@@ -76,7 +76,7 @@ class Evaluation(Case):
     def test_diagnostics_on_a_validation_table(self):
         table = fruit(900)
         rows = list(csv.DictReader(io.StringIO(table.decode())))
-        self.train(validation_id=self.upload(table, "held.csv"), columns={"ignore": ["price"]})
+        self.train(validation_id=self.upload(table, "held.csv"), ignore=["price"])
         actual = [row["kind"] == "plum" for row in rows]
         predicted = [row["probabilities"]["plum"] for row in self.ok("POST predictions?model=fruit", table, CSV)["predictions"]]
         curves = self.ok("GET models/fruit/curves?label=plum")

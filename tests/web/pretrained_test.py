@@ -189,7 +189,7 @@ class Pretrained(Case):
         ages, reviews, authors = map(list, zip(*rows))
         data = self.upload(table, "reviews.csv")
         for model, ignored in ("mixed", []), ("plain", ["age"]):
-            self.train_head("text", data_id=data, model=model, columns={"ignore": ignored})
+            self.train_head("text", data_id=data, model=model, ignore=ignored)
             expected = self.ok(f"POST predictions?model={model}", table, {"Content-Type": "text/csv"})["predictions"]
             self.assertEqual([prediction["label"] for prediction in expected], authors)
             self.assertEqual(self.predict(model, [{"review": row[1], "age": row[0]} for row in rows])["predictions"], expected)

@@ -54,7 +54,7 @@ class Schemathesis(Case):
         self.headers = bearer(self.ok("POST tokens", {"name": "fuzz"}, self.add_user("admin"))["secret"])
         self.ok("POST users", {"name": "eve", "password": PASSWORD})
         self.train(job_id="classifier")
-        self.train(job_id="regressor", model="price", columns={"label": "price"})
+        self.train(job_id="regressor", model="price", label="price")
         data = self.upload()
         self.finish(self.ok("POST jobs:predict", {"job_id": "rows", "data_id": data, "model": "fruit"})["job_id"])
         self.existing = dict(job_id=["classifier", "regressor", "rows"], model=["fruit", "price"], version=[1],

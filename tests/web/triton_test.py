@@ -14,7 +14,7 @@ class TritonClient(Case):
     def setUp(self):
         super().setUp()
         self.start()
-        self.train(columns={"ignore": ["picked"]})
+        self.train(ignore=["picked"])
         self.triton = self.enterContext(triton.InferenceServerClient(f"127.0.0.1:{self.port}"))
 
     def inputs(self, binary):
