@@ -135,7 +135,10 @@ describe("the web UI", () => {
     await card("Learning curves").getByLabel("Highlight").selectOption("fit 2");
     await page.getByRole("img", { name: /^training loss by epoch: .*; [1-9]\d* points of fit 2/ }).waitFor();
     await card("Try it").getByLabel("area").fill("90");
-    await card("Try it").getByLabel("district").selectOption("Meadows");
+    await card("Try it").getByLabel("district").selectOption("Other…");
+    await card("Try it").getByLabel("Other value").fill("Harbour Island");
+    await see("Harbour Island", card("Try it"));
+    await card("Try it").getByLabel("district").first().selectOption("Meadows");
     await card("Try it").getByLabel("rooms").selectOption("3");
     assert.equal(await card("Try it").getByLabel("listed").count(), 0);
     for (const [price, label] of [
@@ -217,7 +220,7 @@ describe("the web UI", () => {
     await press("Predict");
     await see(/price: \d+/);
     await inspect("regression");
-    cluster.client("model", "delete", `${MODEL}@3`); // It is also named after the table.
+    cluster.client("model", "delete", `${MODEL}-price@1`); // Another target gets another name.
   });
 
   it("promotes, rolls back, downloads, and shows working code examples", async () => {

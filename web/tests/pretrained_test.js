@@ -151,7 +151,7 @@ describe("images and texts in the web UI", () => {
     cluster.client("job", "output", page.url().split("/").at(-1), "--output", "output.csv");
     assert.equal(csv, readFileSync(local("output.csv"), "utf8"));
 
-    const { job_id } = await cluster.call("models/colours");
+    const { job_id } = await cluster.call("models/colours@1");
     await follow("Jobs");
     await follow("colours-1");
     cluster.client("job", "output", job_id, "--output", "output.safetensors");
@@ -202,7 +202,7 @@ describe("images and texts in the web UI", () => {
   });
 
   it("pages through the thumbnails of a job", async () => {
-    cluster.client(..."job submit predict --model colours --data colours --id photos --no-wait".split(" "));
+    cluster.client(..."job submit predict --model colours@1 --data colours --id photos --no-wait".split(" "));
     await follow("Jobs");
     await follow("photos");
     await seeImages(card("Output"), 24);

@@ -93,8 +93,23 @@ function Promotion({ model, champion }: { model: Api["ModelDetails"]; champion: 
   );
 }
 
-function Result({ version, champion }: { version: string; champion: number }) {
+const useSpecification = (job: Job) => useQuery(() => loadSpecification(job.job_id), [job.job_digest, job.stage]).data;
+
+/** Returns the warnings about the data that the job has read, for those who may see that data. */
+function useDataWarnings(job: Job): Api["Diagnostic"][] {
+  const mayOperate = useMayOperate();
+  const { data } = useQuery(async () => {
+    if (!mayOperate || job.stage !== "fitting" || !(await loadSpecification(job.job_id)).training?.schema) return [];
+    return (await unwrap(api.GET("/api/v1/jobs/{job_id}/schema", jobParams(job.job_id)))).warnings;
+  }, [mayOperate, job.job_digest, job.stage]);
+  return data ?? [];
+}
+
+function Result({ job, version }: Props & { version: string }) {
   const { data, error } = useQuery(() => unwrap(api.GET("/api/v1/models/{model}", modelParams(version))), [version]);
+  const ofData = useDataWarnings(job);
+  // A model's copies of these warnings omit the cells and file names that the user must correct.
+  const ofModel = data?.warnings.filter(({ code }) => !ofData.some((warning) => warning.code === code)) ?? [];
   return (
     <>
       <p class="notice good">
@@ -102,12 +117,12 @@ function Result({ version, champion }: { version: string; champion: number }) {
         and serves it.
       </p>
       {data && <ModelHeadline model={data} />}
-      {data && <Promotion model={data} champion={champion} />}
+      {data && <Promotion model={data} champion={job.champion} />}
       <ErrorMessage error={error} />
       <div class="pair">
         {data && (
           <>
-            <Quality model={data} />
+            <Quality model={{ ...data, warnings: [...ofData, ...ofModel] }} />
             <TryIt version={version} />
           </>
         )}
@@ -117,18 +132,14 @@ function Result({ version, champion }: { version: string; champion: number }) {
   );
 }
 
-const useSpecification = (job: Job) => useQuery(() => loadSpecification(job.job_id), [job.job_digest, job.stage]).data;
-
-/** Shows the warnings about the data that the job has read, except those that its result shows. */
 function DataWarnings({ job }: Props) {
-  const plan = useSpecification(job)?.training;
-  const { data } = useQuery(
-    async () => (plan?.schema ? unwrap(api.GET("/api/v1/jobs/{job_id}/schema", jobParams(job.job_id))) : undefined),
-    [plan?.schema],
+  return (
+    <>
+      {useDataWarnings(job).map((warning) => (
+        <Warning text={warning} />
+      ))}
+    </>
   );
-  if (!plan?.schema || !data) return null;
-  const inModel = job.registered ? plan.warnings.map((text) => JSON.parse(text).code) : [];
-  return <>{data.warnings.map((warning) => !inModel.includes(warning.code) && <Warning text={warning} />)}</>;
 }
 
 const hasStarted = (fit: Api["FitStatus"]) => fit.curve.length > 0 || !!fit.training_log;
@@ -372,10 +383,10 @@ export function JobPage({ id }: { id: string }) {
       {loadStored<Api["Diagnostic"][]>(`warnings of ${id}`)?.map((text) => (
         <Warning text={text} />
       ))}
-      {mayOperate && job.stage === "fitting" && <DataWarnings job={job} />}
+      {!job.registered && <DataWarnings job={job} />}
       {job.state === "failed" && <ErrorMessage error={{ message: job.message, diagnostic: job.cause }} />}
       {job.reason === "upgraded" && <Warning text={job.message} />}
-      {job.registered && <Result version={job.registered} champion={job.champion} />}
+      {job.registered && <Result job={job} version={job.registered} />}
       {!job.registered && !job.prediction && job.state === "succeeded" && (
         <Headline
           metric={job.metric_name}
