@@ -11,7 +11,9 @@
 
 #include "base/diagnostic_texts.h"
 #include "base/error.h"
+#include "ml/learners/cnn/cnn_learner.h"
 #include "ml/learners/trees/tree_learner.h"
+#include "model/evaluation/totals.h"
 #include "model/formats/shard_blob.h"
 #include "model/signature.h"
 #include "pipeline/embed/head_training.h"
@@ -147,6 +149,14 @@ TEST(TrainingJob, PlansImagesWithoutABackbone) {
   }
   const EncodedTable encoded = encode_image_table(manifest, parse_training_options({}), items);
   EXPECT_THAT(encoded.plan.training.labels, testing::ElementsAre("cat", "dog"));
+}
+
+TEST(TrainingJob, DoesNotBalanceACnnThatTakesOverAPlan) {
+  JobSpecification job = job_of({"x,y\n1.5,a\n2,b\n7,a\n4,b\n3,a\n5,b\n"}).specification;
+  ASSERT_TRUE(evaluation::balances_totals(job));
+  job.ensemble()->portfolio.candidates = {
+      ml::make_cnn_learner({.source = "test", .epochs = 3, .batch_size = 8, .learning_rate = 0.1})};
+  EXPECT_FALSE(evaluation::balances_totals(job));
 }
 
 TEST(TrainingJob, RejectsUnusableData) {

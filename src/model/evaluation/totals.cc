@@ -54,7 +54,9 @@ ml::HeldOut predict_training_rows(const formats::ShardView& shard,
 }  // namespace
 
 bool balances_totals(const JobSpecification& specification) {
-  return specification.ensemble() != nullptr && !specification.ensemble()->target_means.empty();
+  // A CNN's rows are pixels, from which its member, the last layer, cannot predict.
+  return specification.ensemble() != nullptr && !specification.ensemble()->target_means.empty() &&
+         specification.learner()->name() != "cnn";
 }
 
 void balance_totals(const JobSpecification& specification,
