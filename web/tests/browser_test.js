@@ -112,7 +112,8 @@ describe("the web UI", () => {
     await expand("Name, tags and note");
     await page.getByLabel("Tags").fill("first, spring");
     await inspect("train");
-    cluster.client("fault", "set", "all", "--delay-ms", "700");
+    // A fit is listed as running only if it outlasts a poll.
+    for (const node of ["node-1", "node-2"]) cluster.client("fault", "set", node, "--delay-ms", "700", "--slow", "40");
     await press("Train");
     await page.getByRole("img", { name: /^accuracy by epoch: [1-9]/ }).waitFor();
     await find("[data-word=running]");
@@ -220,7 +221,7 @@ describe("the web UI", () => {
     await press("Predict");
     await see(/price: \d+/);
     await inspect("regression");
-    cluster.client("model", "delete", `${MODEL}-price@1`); // Another target gets another name.
+    cluster.client("model", "delete", `${MODEL}-price`, "--yes"); // Another target gets another name.
   });
 
   it("promotes, rolls back, downloads, and shows working code examples", async () => {

@@ -53,6 +53,9 @@ function rangeWarning({ name, range: [least, largest] }: Api["ModelColumn"], val
     : "";
 }
 
+/** These reveal a typo in a category. */
+const CATEGORY_WARNINGS = ["respelled_category", "unseen_values"];
+
 type CategoryProps = { name: string; values: string[]; value: string; onChange: (value: string) => void };
 
 /** The server lists only the frequent `values`, so the others are typed in. */
@@ -144,6 +147,8 @@ function Fields({ model, example = {} }: Props & { example?: Record<string, stri
         <ErrorMessage error={error} />
       </div>
       <div class="grid">{shown.some.map(field)}</div>
+      {typeof data === "object" &&
+        data.warnings?.map((warning) => CATEGORY_WARNINGS.includes(warning.code) && <Warning text={warning} />)}
       <Pager {...shown} of="fields" />
       {model.positive_class !== null && (
         <label>
