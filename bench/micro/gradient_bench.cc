@@ -10,9 +10,9 @@
 #include "ml/gradient/batch_kernel.h"
 #include "ml/gradient/eigen_kernel.h"
 #include "ml/gradient/gradient_reference.h"
-#include "ml/samples.h"
 #include "ml/threads/parallel.h"
 #include "ml/training/initial_parameters.h"
+#include "ml/training/samples.h"
 #include "workloads.h"
 
 namespace gradmill::bench {

@@ -4,8 +4,8 @@
 
 #include <benchmark/benchmark.h>
 
+#include "ml/inference/predictor.h"
 #include "ml/learners/mlp/mlp_member.h"
-#include "ml/predictor.h"
 #include "ml/training/initial_parameters.h"
 #include "workloads.h"
 

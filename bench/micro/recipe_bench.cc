@@ -7,10 +7,10 @@
 #include <benchmark/benchmark.h>
 
 #include "ml/parameter_bytes.h"
-#include "ml/samples.h"
 #include "ml/standardization.h"
 #include "ml/training/batch_trainer.h"
 #include "ml/training/initial_parameters.h"
+#include "ml/training/samples.h"
 #include "pipeline/plan/candidates.h"
 #include "workloads.h"
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "job/durable.h"
-#include "job/task_runner.h"
+#include "job/execution/task_runner.h"
 
 namespace gradmill::bench {
 

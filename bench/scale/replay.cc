@@ -5,7 +5,7 @@
 #include "base/buckets.h"
 #include "coordinator/service/task_transfers.h"
 #include "job/assembly.h"
-#include "ml/learner.h"
+#include "ml/ensemble/learner.h"
 #include "pipeline/preparer.h"
 #include "protocol/file_name.h"
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "ml/latency.h"
+#include "ml/inference/latency.h"
 #include "model/exchange/model_format.h"
 #include "model/model.h"
 #include "table/profile/column_roles.h"

@@ -12,8 +12,8 @@
 #include "api/local/url_input.h"
 #include "base/error.h"
 #include "base/formats/text.h"
-#include "table/read/csv/text_input.h"
 #include "table/read/read_table.h"
+#include "table/text_input.h"
 
 namespace gradmill {
 

@@ -13,12 +13,12 @@ gradmill_sources(gradmill_cli_commands
           commands/serve_command.cc commands/staging.cc commands/submission.cc commands/token_commands.cc
           commands/training_command.cc commands/up_command.cc commands/user_commands.cc)
 gradmill_sources(gradmill_client_support
-  SOURCES adapter/thrift_channel.cc api/client.cc api/client_prediction.cc api/client_training.cc api/remote_job.cc
-          api/session.cc
-          files/catalog.cc files/chunk_plan.cc files/cluster_training.cc files/download.cc
-          files/input_download.cc files/local_file.cc files/model_argument.cc
-          files/model_download.cc files/upload.cc link/cluster_buckets.cc link/cluster_model.cc link/coordinator_client.cc link/failover_channel.cc link/lookups.cc
-          link/promotion.cc link/retry_timer.cc login/login.cc login/own_cluster.cc
+  SOURCES sdk/adapter/thrift_channel.cc sdk/api/client.cc sdk/api/client_prediction.cc sdk/api/client_training.cc sdk/api/remote_job.cc
+          sdk/api/session.cc
+          sdk/files/catalog.cc sdk/files/chunk_plan.cc sdk/files/cluster_training.cc sdk/files/download.cc
+          sdk/files/input_download.cc sdk/files/local_file.cc sdk/files/model_argument.cc
+          sdk/files/model_download.cc sdk/files/upload.cc sdk/link/cluster_buckets.cc sdk/link/cluster_model.cc sdk/link/coordinator_client.cc sdk/link/failover_channel.cc sdk/link/lookups.cc
+          sdk/link/promotion.cc sdk/link/retry_timer.cc sdk/login/login.cc sdk/login/own_cluster.cc
           report/attribution_tables.cc report/candidate_table.cc
           report/ensemble_profile.cc report/explanation_table.cc report/fault_table.cc report/file_tables.cc
           report/formatting.cc report/job_tables.cc report/json_output.cc report/output_file.cc

@@ -23,13 +23,13 @@
 #include "base/program/exit_code.h"
 #include "base/program/plain_output.h"
 #include "base/program/process.h"
-#include "client/adapter/thrift_channel.h"
 #include "client/commands/commands.h"
 #include "client/commands/completion.h"
-#include "client/link/retry_timer.h"
 #include "client/request/common_options.h"
 #include "client/request/program_name.h"
 #include "client/request/request.h"
+#include "client/sdk/adapter/thrift_channel.h"
+#include "client/sdk/link/retry_timer.h"
 
 namespace gradmill::client {
 namespace {

@@ -11,12 +11,12 @@ gradmill_sources(gradmill_coordinator_service
           service/job_service.cc service/journal.cc service/membership.cc service/model_building.cc
           service/durable_registry.cc service/model_report.cc service/model_service.cc service/node_report.cc
           service/node_session.cc service/node_sessions.cc service/note_log.cc service/recent_calls.cc
-          service/shared_scheduler.cc service/statistics/job_recorders.cc service/statistics/task_timer.cc
-          service/statistics_report.cc service/status_report.cc service/submissions.cc service/task_run.cc
+          service/shared_scheduler.cc statistics/job_recorders.cc statistics/task_timer.cc
+          statistics/statistics_report.cc service/status_report.cc service/submissions.cc service/task_run.cc
           service/task_transfers.cc service/upload_tracker.cc)
 gradmill_sources(gradmill_coordinator_serving
-  SOURCES adapter/thrift_node_link.cc service/statistics/duration_sketch.cc service/statistics/model_recorders.cc
-          service/statistics/query_recorder.cc service/statistics/rate_window.cc)
+  SOURCES adapter/thrift_node_link.cc statistics/duration_sketch.cc statistics/model_recorders.cc
+          statistics/query_recorder.cc statistics/rate_window.cc)
 gradmill_sources(gradmill_coordinator_store
   SOURCES access/access_list.cc access/accounts.cc access/audit_log.cc access/enrollments.cc access/login_limit.cc
           access/password.cc access/signing_key.cc

@@ -18,7 +18,7 @@
 #include "blob/s3_buckets.h"
 #include "coordinator/adapter/coordinator_handler.h"
 #include "coordinator/adapter/thrift_node_link.h"
-#include "coordinator/api/site.h"
+#include "coordinator/api/routes/site.h"
 #include "coordinator/auto_tls.h"
 #include "coordinator/autoscaling.h"
 #include "coordinator/command_line/backup_command.h"

@@ -13,7 +13,7 @@
 #include "model/evaluation/training_summary.h"
 #include "model/explanation/importance.h"
 #include "model/formats/shard_blob.h"
-#include "model/monitoring/training_profile.h"
+#include "model/training_profile.h"
 
 namespace gradmill::job {
 namespace {

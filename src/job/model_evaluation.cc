@@ -1,7 +1,7 @@
 #include "job/model_evaluation.h"
 
 #include "base/binary_codec.h"
-#include "ml/latency.h"
+#include "ml/inference/latency.h"
 #include "model/evaluation/latency_cost.h"
 #include "model/evaluation/leaderboard.h"
 #include "model/evaluation/measurement.h"

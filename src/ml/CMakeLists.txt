@@ -50,12 +50,12 @@ else()
 endif()
 
 gradmill_sources(gradmill_ml_training
-  SOURCES evaluator.cc gradient/backward_pass.cc gradient/batch_kernel.cc gradient/block_kernel.cc
+  SOURCES training/evaluator.cc gradient/backward_pass.cc gradient/batch_kernel.cc gradient/block_kernel.cc
           gradient/compact_kernel.cc gradient/dropout.cc gradient/eigen_kernel.cc gradient/forward_pass.cc
           gradient/gradient_kernel.cc gradient/nonzeros.cc gradient/panel_layout.cc inputs/compact_inputs.cc
           inputs/embedding_optimizer.cc inputs/input_expander.cc inputs/input_relevance.cc inputs/label_variance.cc
           inputs/sample_blocks.cc inputs/sample_rows.cc kernel/kernels.cc
-          learners/mlp/mlp_inference.cc link.cc numerics/exact_math.cc predictor.cc samples.cc threads/parallel.cc
+          learners/mlp/mlp_inference.cc link.cc numerics/exact_math.cc inference/predictor.cc training/samples.cc threads/parallel.cc
           threads/team.cc topology.cc training/batch_trainer.cc training/compact_training.cc
           training/initial_parameters.cc training/input_scales.cc training/optimizer.cc training/row_order.cc
           training/schedule.cc training/trainer.cc)
@@ -64,9 +64,9 @@ gradmill_sources(gradmill_ml_fits
           ensemble/completed_fits.cc ensemble/curve_metric.cc ensemble/decision_tuning.cc ensemble/ensemble_selection.cc
           ensemble/fit_checkpoint.cc ensemble/fit_record.cc ensemble/fit_start.cc ensemble/fold_metrics.cc
           ensemble/member.cc ensemble/portfolio.cc ensemble/portfolio_model.cc ensemble/resumable_fit.cc
-          ensemble/selection_loss.cc ensemble/training_log.cc gradient/gradient_reference.cc hyperparameters.cc latency.cc
+          ensemble/selection_loss.cc ensemble/training_log.cc gradient/gradient_reference.cc config/hyperparameters.cc inference/latency.cc
           input_layout.cc learners/mlp/mlp_member.cc learners/mlp/mlp_rounds.cc learners/mlp/growth.cc
-          learners/mlp/shard_round.cc member.cc member_settings.cc metrics/class_curves.cc metrics/class_totals.cc
+          learners/mlp/shard_round.cc inference/member.cc inference/member_settings.cc metrics/class_curves.cc metrics/class_totals.cc
           metrics/metric.cc metrics/roc_auc.cc metrics/scores.cc network/array_source.cc network/checks.cc
           network/fit.cc network/packed_network.cc network/solver.cc network/validation_score.cc problem.cc
           standardization.cc training/server_optimizer.cc)
@@ -79,6 +79,6 @@ gradmill_sources(gradmill_ml_boosting
           learners/trees/tree_rounds.cc LINK ${GRADMILL_XGBOOST})
 target_link_libraries(gradmill_ml_boosting PRIVATE gradmill_openmp)
 gradmill_sources(gradmill_ml_learners
-  SOURCES config_check.cc learner.cc learners/cnn/cnn_config.cc learners/cnn/cnn_fit.cc learners/cnn/cnn_learner.cc
+  SOURCES config/config_check.cc ensemble/learner.cc learners/cnn/cnn_config.cc learners/cnn/cnn_fit.cc learners/cnn/cnn_learner.cc
           learners/cnn/cnn_rounds.cc learners/cnn/epoch_history.cc learners/cnn/image_shard.cc
           learners/mlp/mlp_learner.cc learners/trees/tree_learner.cc)

@@ -13,7 +13,7 @@
 #include "base/formats/text.h"
 #include "table/cell_text.h"
 #include "table/date_text.h"
-#include "table/read/csv/decimal_separator.h"
+#include "table/read/source/decimal_separator.h"
 
 namespace gradmill::model {
 namespace {

@@ -11,7 +11,7 @@
 #include <fmt/core.h>
 
 #include "base/error.h"
-#include "ml/predictor.h"
+#include "ml/inference/predictor.h"
 #include "model/evaluation/difficulty.h"
 #include "model/tabular_model.h"
 

@@ -7,7 +7,7 @@
 
 #include "base/formats/text.h"
 #include "base/number_text.h"
-#include "model/monitoring/drift.h"
+#include "model/drift.h"
 #include "model/signature.h"
 #include "table/cell_text.h"
 #include "table/date_text.h"

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "model/ensemble_model.h"
-#include "model/pretrained/pretrained_model.h"
+#include "model/pretrained_model.h"
 
 namespace gradmill::model {
 

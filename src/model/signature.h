@@ -11,7 +11,7 @@
 #include "base/diagnostic.h"
 #include "ml/shard.h"
 #include "model/formats/model_file.h"
-#include "model/monitoring/training_profile.h"
+#include "model/training_profile.h"
 #include "protocol/items.h"
 #include "protocol/prediction.h"
 #include "table/encode/encoder.h"

@@ -15,10 +15,10 @@ gradmill_sources(gradmill_pipeline_partitions
           split/text_records.cc split/text_scan.cc vision/cnn_job.cc vision/cnn_recipe.cc
           vision/image_decoding.cc workflow/cross_stages.cc workflow/partitioned_prediction.cc workflow/table_workflow.cc)
 gradmill_sources(gradmill_pipeline_prediction
-  SOURCES evaluate/bootstrap.cc evaluate/comparison.cc evaluate/evaluation.cc evaluate/promotion.cc evaluate/report.cc
+  SOURCES evaluate/bootstrap.cc evaluate/comparison.cc predict/evaluation.cc evaluate/promotion.cc evaluate/report.cc
           evaluate/model_changes.cc predict/bucket_output.cc
           predict/class_decision.cc predict/output_columns.cc predict/prediction_input.cc predict/prediction_json.cc
-          predict/prediction_writer.cc predict/row_details.cc predict/stored_output.cc prediction_job.cc)
+          predict/prediction_writer.cc predict/row_details.cc predict/stored_output.cc predict/prediction_job.cc)
 gradmill_sources(gradmill_pipeline_exchange
   SOURCES options/model_recipe.cc options/option_table.cc options/option_value.cc options/preset.cc
           options/training_options.cc)

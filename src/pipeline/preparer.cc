@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/stop.h"
-#include "job/kinds.h"
+#include "job/execution/kinds.h"
 #include "model/formats/shard_blob.h"
 #include "pipeline/embed/backbone_source.h"
 #include "pipeline/embed/head_training.h"
@@ -12,7 +12,7 @@
 #include "pipeline/vision/image_decoding.h"
 #include "pipeline/workflow/partitioned_prediction.h"
 #include "pipeline/workflow/table_workflow.h"
-#include "table/table_codec.h"
+#include "table/profile/table_codec.h"
 
 namespace gradmill::pipeline {
 namespace {

@@ -5,7 +5,7 @@
 #include <memory>
 
 #include "base/buckets.h"
-#include "job/workflow/preparer.h"
+#include "job/preparer.h"
 #include "pipeline/embed/embedding_cache.h"
 
 namespace gradmill::pipeline {

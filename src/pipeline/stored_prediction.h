@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "pipeline/prediction_job.h"
+#include "pipeline/predict/prediction_job.h"
 #include "pipeline/submission.h"
 #include "protocol/submit_options.h"
 

@@ -15,12 +15,12 @@
 #include "pipeline/vision/cnn_job.h"
 #include "pipeline/vision/cnn_recipe.h"
 #include "pipeline/workflow/table_workflow.h"
+#include "table/profile/table_codec.h"
 #include "table/read/array_table.h"
 #include "table/read/formats/file_format.h"
-#include "table/read/lakehouse.h"
 #include "table/read/partitions.h"
 #include "table/read/read_table.h"
-#include "table/table_codec.h"
+#include "table/read/source/lakehouse.h"
 
 namespace gradmill::pipeline {
 namespace {

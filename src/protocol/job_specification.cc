@@ -5,8 +5,8 @@
 
 #include "base/number_text.h"
 #include "base/overload.h"
-#include "ml/config_names.h"
-#include "ml/hyperparameters.h"
+#include "ml/config/config_names.h"
+#include "ml/config/hyperparameters.h"
 #include "ml/learners/mlp/mlp_learner.h"
 #include "ml/metrics/metric.h"
 

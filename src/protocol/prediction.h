@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "base/blob.h"
-#include "ml/member.h"
+#include "ml/inference/member.h"
 #include "protocol/backbone_info.h"
 
 namespace gradmill {

@@ -13,9 +13,9 @@
 #include "base/error.h"
 #include "base/number_range.h"
 #include "base/plain_text.h"
-#include "ml/config_check.h"
-#include "ml/config_names.h"
-#include "ml/hyperparameters.h"
+#include "ml/config/config_check.h"
+#include "ml/config/config_names.h"
+#include "ml/config/hyperparameters.h"
 #include "ml/metrics/metric.h"
 #include "protocol/model_name.h"
 

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "ml/config_check.h"
+#include "ml/config/config_check.h"
 #include "protocol/job_specification.h"
 
 namespace gradmill {

@@ -2,7 +2,7 @@
 
 #include "base/json_codec.h"
 #include "base/overload.h"
-#include "ml/config_fields.h"
+#include "ml/config/config_fields.h"
 #include "protocol/specification_check.h"
 
 namespace gradmill {

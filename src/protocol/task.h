@@ -14,7 +14,7 @@
 #include "base/signed_request.h"
 #include "base/time.h"
 #include "ml/ensemble/fit_progress.h"
-#include "ml/learner.h"
+#include "ml/ensemble/learner.h"
 #include "ml/training_config.h"
 #include "protocol/payload.h"
 #include "protocol/prediction.h"
@@ -44,7 +44,7 @@ struct TaskId {
 enum class Operation {
   kTrainShard,  ///< Computes one shard's weight update for a round.
   kFit,         ///< Trains an ensemble member. Resumable.
-  kFitRound,    ///< One shard's part of a round of a fit; see ml/rounds/fit_in_rounds.h.
+  kFitRound,    ///< One shard's part of a round of a fit; see ml/ensemble/fit_in_rounds.h.
   kPredict,     ///< Predicts a batch of rows; the output is packed() predictions.
   kEmbed,       ///< Like kPredict, but with the embeddings of the model's backbone.
   kStage,       ///< Runs a named function of `weights` and the attachments; see job/stage.h.

@@ -12,7 +12,7 @@
 #include "base/formats/number_field.h"
 #include "base/formats/text.h"
 #include "base/number.h"
-#include "table/read/csv/text_input.h"
+#include "table/text_input.h"
 
 namespace gradmill::table {
 namespace {

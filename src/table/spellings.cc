@@ -6,7 +6,7 @@
 #include "base/binary_codec.h"
 #include "base/formats/text.h"
 #include "table/plain_number.h"
-#include "table/read/csv/text_input.h"
+#include "table/text_input.h"
 
 namespace gradmill::table {
 namespace {

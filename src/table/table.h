@@ -15,7 +15,7 @@
 
 #include "base/diagnostic.h"
 #include "table/cells.h"
-#include "table/read/read_options.h"
+#include "table/read_options.h"
 #include "table/row_origins.h"
 #include "table/spellings.h"
 #include "table/text_pool.h"

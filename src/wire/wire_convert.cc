@@ -10,8 +10,8 @@
 #include <wire/common_constants.h>
 
 #include "base/plain_text.h"
-#include "ml/config_names.h"
-#include "ml/hyperparameters.h"
+#include "ml/config/config_names.h"
+#include "ml/config/hyperparameters.h"
 #include "protocol/model_name.h"
 #include "protocol/specification_check.h"
 #include "wire/diagnostic_convert.h"

@@ -16,7 +16,7 @@
 #include "base/error.h"
 #include "client/commands/commands.h"
 #include "client/fake_timer.h"
-#include "client/link/coordinator_client.h"
+#include "client/sdk/link/coordinator_client.h"
 #include "model/formats/model_file.h"
 #include "net/rpc/blob_transfer.h"
 #include "protocol/fault_settings.h"

@@ -6,7 +6,7 @@
 #include <functional>
 #include <vector>
 
-#include "client/link/retry_timer.h"
+#include "client/sdk/link/retry_timer.h"
 
 namespace gradmill::client {
 

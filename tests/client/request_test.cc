@@ -10,7 +10,7 @@
 #include "base/program/arguments.h"
 #include "base/program/scoped_variable.h"
 #include "client/parse_error.h"
-#include "ml/config_names.h"
+#include "ml/config/config_names.h"
 #include "ml/other_value.h"
 #include "pipeline/options/preset.h"
 

@@ -8,7 +8,7 @@
 
 #include "coordinator/scheduler/action.h"
 #include "corruption/memory_objects.h"
-#include "job/kinds.h"
+#include "job/execution/kinds.h"
 #include "net/faults/corruption.h"
 
 namespace gradmill::corruption_test {

@@ -4,8 +4,8 @@
 #include "fuzz/target.h"
 #include "pipeline/split/manifest.h"
 #include "protocol/specification_codec.h"
+#include "table/profile/table_codec.h"
 #include "table/read/formats/parquet_footer.h"
-#include "table/table_codec.h"
 
 namespace gradmill::fuzz {
 namespace {

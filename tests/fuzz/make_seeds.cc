@@ -27,7 +27,7 @@
 #include "model/formats/small_model.h"
 #include "pipeline/split/manifest.h"
 #include "protocol/portfolio_job.h"
-#include "table/table_codec.h"
+#include "table/profile/table_codec.h"
 #include "table/table_file.h"
 #include "wire/job_convert.h"
 #include "wire/wire_convert.h"

@@ -12,7 +12,7 @@
 #include "api/local/local_executor.h"
 #include "base/overload.h"
 #include "coordinator/scheduler/scheduler.h"
-#include "ml/learner.h"
+#include "ml/ensemble/learner.h"
 #include "ml/random_shard.h"
 #include "ml/train_shard.h"
 #include "model/formats/shard_blob.h"

@@ -9,7 +9,7 @@
 #include "job/kind_driver.h"
 #include "ml/parameter_bytes.h"
 #include "model/formats/item_shard.h"
-#include "pipeline/prediction_job.h"
+#include "pipeline/predict/prediction_job.h"
 
 namespace gradmill::job {
 namespace {

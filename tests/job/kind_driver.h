@@ -11,7 +11,7 @@
 
 #include <gtest/gtest.h>
 
-#include "job/kinds.h"
+#include "job/execution/kinds.h"
 
 namespace gradmill::job {
 

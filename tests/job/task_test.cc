@@ -7,7 +7,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "job/task_runner.h"
+#include "job/execution/task_runner.h"
 #include "ml/ensemble/fit_record.h"
 #include "ml/learners/mlp/mlp_learner.h"
 #include "ml/random_shard.h"

@@ -3,7 +3,7 @@ set(sanitizer_environment "LSAN_OPTIONS=print_suppressions=0:suppressions=${CMAK
 # Multi-threaded tests, which also run under ThreadSanitizer.
 gradmill_test(ml_threads_test unit
   SOURCES batch_kernel_test.cc block_kernel_test.cc flush_subnormals_test.cc parallel_test.cc sparse_tiles_test.cc
-    trees_test.cc
+    learners/trees/trees_test.cc
   LINK gradmill_ml gradmill_openmp ${GRADMILL_XGBOOST})
 set_target_properties(ml_threads_test PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)  # They lack OpenMP.
 if(only_threads)
@@ -11,15 +11,15 @@ if(only_threads)
 endif()
 
 gradmill_test(ml_fit_test unit
-  SOURCES compact_test.cc crosses_test.cc ensemble_test.cc known_checksums_test.cc portfolio_test.cc resumable_fit_test.cc
-    class_curves_test.cc roc_auc_test.cc ensemble_selection_test.cc cnn_test.cc
+  SOURCES learners/mlp/compact_test.cc crosses_test.cc ensemble/ensemble_test.cc network/known_checksums_test.cc ensemble/portfolio_test.cc ensemble/resumable_fit_test.cc
+    class_curves_test.cc roc_auc_test.cc ensemble/ensemble_selection_test.cc learners/cnn/cnn_test.cc
   LINK gradmill_ml)
 
 gradmill_test(ml_test unit
   SOURCES course_test.cc divergence_test.cc dropout_test.cc eigen_kernel_test.cc exact_math_test.cc
     finite_difference_test.cc golden_losses_test.cc gradient_reference_test.cc contention_backoff_test.cc hyperparameters_test.cc
     initial_parameters_test.cc kernel_sets_test.cc lane_math_test.cc lanes_test.cc
-    optimizer_reference_test.cc predictor_test.cc rounds_test.cc row_order_test.cc sample_blocks_test.cc
+    optimizer_reference_test.cc learners/mlp/predictor_test.cc rounds_test.cc row_order_test.cc sample_blocks_test.cc
     sample_rows_test.cc sample_tiles_test.cc samples_test.cc schedule_test.cc squared_error_test.cc server_optimizer_test.cc
     softmax_limits_test.cc standardization_test.cc tile_loops_test.cc topology_test.cc
     train_batches_test.cc train_shard_test.cc trainer_test.cc unit_tiles_test.cc

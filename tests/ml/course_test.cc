@@ -9,11 +9,11 @@
 #include <gtest/gtest.h>
 
 #include "base/digest.h"
-#include "ml/evaluator.h"
 #include "ml/gradient/gradient_kernel.h"
 #include "ml/kernel/kernels.h"
 #include "ml/letters.h"
 #include "ml/train_shard.h"
+#include "ml/training/evaluator.h"
 #include "ml/training/server_optimizer.h"
 
 namespace gradmill::ml {

@@ -15,13 +15,13 @@
 
 #include "base/digest.h"
 #include "ml/both_precisions.h"
-#include "ml/evaluator.h"
 #include "ml/gradient/gradient_kernel.h"
 #include "ml/gradients.h"
 #include "ml/kernel/kernels.h"
 #include "ml/parameter_bytes.h"
 #include "ml/prepared_mlp.h"
 #include "ml/train_shard.h"
+#include "ml/training/evaluator.h"
 
 namespace gradmill::ml {
 namespace {

@@ -1,4 +1,4 @@
-#include "ml/hyperparameters.h"
+#include "ml/config/hyperparameters.h"
 
 #include <cmath>
 #include <string>

@@ -1,7 +1,7 @@
 // Helpers for tests that iterate over all hyperparameters.
 #pragma once
 
-#include "ml/hyperparameters.h"
+#include "ml/config/hyperparameters.h"
 
 namespace gradmill::ml {
 

@@ -1,8 +1,8 @@
 // Prepares a single network for a Predictor.
 #pragma once
 
+#include "ml/inference/predictor.h"
 #include "ml/learners/mlp/mlp_member.h"
-#include "ml/predictor.h"
 
 namespace gradmill::ml {
 

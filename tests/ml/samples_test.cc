@@ -1,4 +1,4 @@
-#include "ml/samples.h"
+#include "ml/training/samples.h"
 
 #include <set>
 #include <string>

@@ -10,12 +10,12 @@
 #include <gtest/gtest.h>
 
 #include "ml/both_precisions.h"
-#include "ml/evaluator.h"
 #include "ml/gradient/eigen_kernel.h"
 #include "ml/gradients.h"
 #include "ml/parameter_bytes.h"
 #include "ml/prepared_mlp.h"
 #include "ml/train_shard.h"
+#include "ml/training/evaluator.h"
 
 namespace gradmill::ml {
 namespace {

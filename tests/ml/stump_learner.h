@@ -5,7 +5,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "ml/learner.h"
+#include "ml/ensemble/learner.h"
 #include "ml/stump_member.h"
 
 namespace gradmill::ml {

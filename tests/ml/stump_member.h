@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "ml/member.h"
+#include "ml/inference/member.h"
 #include "ml/parameter_bytes.h"
 
 namespace gradmill::ml {

@@ -13,10 +13,10 @@
 #include <gtest/gtest.h>
 
 #include "ml/both_precisions.h"
-#include "ml/evaluator.h"
 #include "ml/gradients.h"
 #include "ml/parameter_bytes.h"
 #include "ml/random_shard.h"
+#include "ml/training/evaluator.h"
 #include "ml/training/initial_parameters.h"
 
 namespace gradmill::ml {

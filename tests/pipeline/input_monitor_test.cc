@@ -1,10 +1,10 @@
 // Input monitoring, against the training profile of a planned job.
-#include "model/monitoring/input_monitor.h"
+#include "model/input_monitor.h"
 
 #include <fmt/core.h>
 #include <gmock/gmock.h>
 
-#include "model/monitoring/drift.h"
+#include "model/drift.h"
 #include "pipeline/test_tables.h"
 
 namespace gradmill::pipeline {

@@ -6,8 +6,8 @@
 #include <fmt/core.h>
 #include <gtest/gtest.h>
 
+#include "job/execution/task_runner.h"
 #include "job/kind_driver.h"
-#include "job/task_runner.h"
 #include "ml/ensemble/early_stopping.h"
 #include "ml/learners/mlp/round_messages.h"
 #include "model/formats/shard_blob.h"

@@ -8,7 +8,7 @@
 
 #include "api/local/local_training.h"
 #include "ml/learners/mlp/mlp_learner.h"
-#include "pipeline/evaluate/evaluation.h"
+#include "pipeline/predict/evaluation.h"
 #include "pipeline/submission.h"
 #include "table/table_file.h"
 

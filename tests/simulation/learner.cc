@@ -5,7 +5,7 @@
 
 #include "base/checksum.h"
 #include "job/task_output.h"
-#include "ml/rounds/fit_in_rounds.h"
+#include "ml/ensemble/fit_in_rounds.h"
 
 namespace gradmill::simulation {
 namespace {

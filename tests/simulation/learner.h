@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "base/blob.h"
-#include "ml/learner.h"
+#include "ml/ensemble/learner.h"
 
 namespace gradmill::simulation {
 

@@ -6,7 +6,7 @@
 #include "job/ensemble/round_merge.h"
 #include "job/ensemble/validation_task.h"
 #include "job/model_evaluation.h"
-#include "ml/learner.h"
+#include "ml/ensemble/learner.h"
 #include "model/evaluation/trained_members.h"
 #include "protocol/items.h"
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <vector>
 
-#include "job/workflow/preparer.h"
-#include "ml/rounds/fit_in_rounds.h"
+#include "job/preparer.h"
+#include "ml/ensemble/fit_in_rounds.h"
 #include "model/formats/shard_blob.h"
 #include "simulation/world.h"
 

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "job/kinds.h"
+#include "job/execution/kinds.h"
 #include "protocol/submit_options.h"
 #include "simulation/learner.h"
 

@@ -1,9 +1,9 @@
-#include "table/read/csv/dialect.h"
+#include "table/read/source/dialect.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "table/read/csv/decimal_separator.h"
+#include "table/read/source/decimal_separator.h"
 
 namespace gradmill::table {
 namespace {

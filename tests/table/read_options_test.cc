@@ -1,4 +1,4 @@
-#include "table/read/read_options.h"
+#include "table/read_options.h"
 
 #include <string>
 #include <vector>

@@ -10,7 +10,7 @@
 #include "table/cell_text.h"
 #include "table/encode/input_cells.h"
 #include "table/profile/schema.h"
-#include "table/table_codec.h"
+#include "table/profile/table_codec.h"
 #include "table/table_file.h"
 
 namespace gradmill::table {

@@ -1,4 +1,4 @@
-#include "table/table_codec.h"
+#include "table/profile/table_codec.h"
 
 #include <gmock/gmock.h>
 

@@ -12,7 +12,7 @@
 #include <wire/coordinator_types.h>
 
 #include "base/error.h"
-#include "ml/config_names.h"
+#include "ml/config/config_names.h"
 
 namespace gradmill::wire {
 namespace {

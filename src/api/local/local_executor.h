@@ -5,8 +5,8 @@
 #include <optional>
 #include <stop_token>
 
+#include "job/execution/task_runner.h"
 #include "job/kind.h"
-#include "job/task_runner.h"
 
 namespace gradmill::pipeline {
 

@@ -8,7 +8,7 @@
 #include "api/local/local_executor.h"
 #include "base/freed_memory.h"
 #include "base/memory_limit.h"
-#include "job/kinds.h"
+#include "job/execution/kinds.h"
 #include "job/progress_meter.h"
 #include "model/evaluation/interval_calibration.h"
 #include "model/evaluation/totals.h"
@@ -17,7 +17,7 @@
 #include "model/pretrained/runtime.h"
 #include "pipeline/preparer.h"
 #include "protocol/job_status.h"
-#include "table/table_codec.h"
+#include "table/profile/table_codec.h"
 
 namespace gradmill::pipeline {
 namespace {

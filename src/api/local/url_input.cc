@@ -13,8 +13,8 @@
 #include "blob/url_transfers.h"
 #include "pipeline/read/image_files.h"
 #include "protocol/file_name.h"
-#include "table/read/lakehouse.h"
 #include "table/read/partitions.h"
+#include "table/read/source/lakehouse.h"
 
 namespace gradmill::pipeline {
 namespace {

@@ -3,10 +3,10 @@
 #include "base/error.h"
 #include "base/program/child_process.h"
 #include "base/program/store_options.h"
-#include "client/login/own_cluster.h"
 #include "client/request/common_options.h"
 #include "client/request/program_name.h"
 #include "client/request/store_path.h"
+#include "client/sdk/login/own_cluster.h"
 
 namespace gradmill::client {
 namespace {

@@ -5,9 +5,9 @@
 #include <string_view>
 #include <utility>
 
-#include "client/files/catalog.h"
-#include "client/link/lookups.h"
 #include "client/request/store_path.h"
+#include "client/sdk/files/catalog.h"
+#include "client/sdk/link/lookups.h"
 
 namespace gradmill::client {
 namespace {

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "base/program/completion.h"
-#include "client/link/coordinator_client.h"
+#include "client/sdk/link/coordinator_client.h"
 
 namespace gradmill::client {
 

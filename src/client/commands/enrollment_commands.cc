@@ -7,10 +7,10 @@
 #include "base/error.h"
 #include "base/program/cache_options.h"
 #include "base/program/child_process.h"
-#include "client/login/login.h"
 #include "client/report/console.h"
 #include "client/report/json_output.h"
 #include "client/request/common_options.h"
+#include "client/sdk/login/login.h"
 #include "net/pki/enrollment.h"
 #include "protocol/node_filter.h"
 

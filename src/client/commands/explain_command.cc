@@ -13,7 +13,7 @@
 #include "model/explanation/dependence.h"
 #include "model/explanation/importance.h"
 #include "model/explanation/shapley.h"
-#include "pipeline/evaluate/evaluation.h"
+#include "pipeline/predict/evaluation.h"
 #include "table/read/read_table.h"
 
 namespace gradmill::client {

@@ -5,8 +5,8 @@
 
 #include "base/error.h"
 #include "base/program/exit_code.h"
-#include "client/link/lookups.h"
 #include "client/report/fault_table.h"
+#include "client/sdk/link/lookups.h"
 #include "wire/fault_convert.h"
 
 namespace gradmill::client {

@@ -5,12 +5,12 @@
 #include <filesystem>
 #include <functional>
 
-#include "client/files/download.h"
-#include "client/files/upload.h"
 #include "client/report/file_tables.h"
 #include "client/report/transfer_bar.h"
 #include "client/request/common_options.h"
 #include "client/request/store_path.h"
+#include "client/sdk/files/download.h"
+#include "client/sdk/files/upload.h"
 
 namespace gradmill::client {
 namespace {

@@ -1,9 +1,9 @@
 // The `job output` and `job delete` commands.
 #pragma once
 
-#include "client/link/coordinator_client.h"
 #include "client/report/console.h"
 #include "client/request/request.h"
+#include "client/sdk/link/coordinator_client.h"
 
 namespace gradmill::client {
 

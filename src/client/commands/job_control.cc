@@ -11,8 +11,8 @@
 #include "base/program/exit_code.h"
 #include "base/random_id.h"
 #include "client/commands/job_reference.h"
-#include "client/link/lookups.h"
 #include "client/report/json_output.h"
+#include "client/sdk/link/lookups.h"
 #include "wire/json.h"
 #include "wire/status_convert.h"
 

@@ -6,11 +6,11 @@
 #include <string>
 
 #include "base/address.h"
-#include "client/link/coordinator_client.h"
 #include "client/report/console.h"
 #include "client/report/progress.h"
 #include "client/report/report.h"
 #include "client/request/request.h"
+#include "client/sdk/link/coordinator_client.h"
 
 namespace gradmill::client {
 

@@ -7,11 +7,11 @@
 
 #include "base/error.h"
 #include "client/commands/job_reference.h"
-#include "client/link/lookups.h"
 #include "client/report/ensemble_profile.h"
 #include "client/report/profile.h"
 #include "client/report/profile_table.h"
 #include "client/report/report.h"
+#include "client/sdk/link/lookups.h"
 #include "protocol/specification_codec.h"
 #include "wire/wire_convert.h"
 

@@ -3,8 +3,8 @@
 #include <vector>
 
 #include "base/error.h"
-#include "client/link/lookups.h"
 #include "client/request/request.h"
+#include "client/sdk/link/lookups.h"
 #include "protocol/specification_check.h"
 
 namespace gradmill::client {

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string>
 
-#include "client/link/coordinator_client.h"
+#include "client/sdk/link/coordinator_client.h"
 
 namespace gradmill::client {
 

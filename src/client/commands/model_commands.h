@@ -4,9 +4,9 @@
 
 #include <string>
 
-#include "client/link/coordinator_client.h"
 #include "client/report/console.h"
 #include "client/request/request.h"
+#include "client/sdk/link/coordinator_client.h"
 
 namespace gradmill::client {
 

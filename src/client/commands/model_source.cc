@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/error.h"
-#include "client/link/lookups.h"
+#include "client/sdk/link/lookups.h"
 #include "model/evaluation/prediction_intervals.h"
 #include "model/exchange/model_format.h"
 #include "wire/wire_convert.h"

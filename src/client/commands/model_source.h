@@ -5,10 +5,10 @@
 #include <string>
 #include <vector>
 
-#include "client/files/model_argument.h"
-#include "client/link/cluster_model.h"
-#include "client/link/coordinator_client.h"
 #include "client/report/console.h"
+#include "client/sdk/files/model_argument.h"
+#include "client/sdk/link/cluster_model.h"
+#include "client/sdk/link/coordinator_client.h"
 #include "model/signature.h"
 #include "protocol/job_specification.h"
 

@@ -4,8 +4,8 @@
 
 #include "base/program/exit_code.h"
 #include "base/random_id.h"
-#include "client/link/lookups.h"
 #include "client/report/node_tables.h"
+#include "client/sdk/link/lookups.h"
 
 namespace gradmill::client {
 

@@ -8,8 +8,8 @@
 
 #include "base/error.h"
 #include "base/plain_text.h"
-#include "client/link/cluster_model.h"
 #include "client/report/output_file.h"
+#include "client/sdk/link/cluster_model.h"
 #include "pipeline/read/idx_images.h"
 #include "protocol/model_name.h"
 #include "table/read/read_table.h"

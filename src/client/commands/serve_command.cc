@@ -16,9 +16,9 @@
 #include "base/program/process.h"
 #include "base/program/thread_options.h"
 #include "client/commands/model_source.h"
-#include "client/link/lookups.h"
 #include "client/report/json_output.h"
 #include "client/request/common_options.h"
+#include "client/sdk/link/lookups.h"
 #include "net/http/message.h"
 #include "serving/model_server/model_server.h"
 

@@ -6,11 +6,11 @@
 
 #include "base/durable_file.h"
 #include "base/staging_directory.h"
-#include "client/files/input_download.h"
-#include "client/files/local_file.h"
-#include "client/files/upload.h"
 #include "client/report/transfer_bar.h"
 #include "client/request/store_path.h"
+#include "client/sdk/files/input_download.h"
+#include "client/sdk/files/local_file.h"
+#include "client/sdk/files/upload.h"
 #include "model/exchange/model_format.h"
 
 namespace gradmill::client {

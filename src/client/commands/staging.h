@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "client/link/coordinator_client.h"
 #include "client/report/console.h"
+#include "client/sdk/link/coordinator_client.h"
 #include "model/formats/model_file.h"
 #include "protocol/file_name.h"
 

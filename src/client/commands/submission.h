@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "base/blob.h"
-#include "client/link/coordinator_client.h"
 #include "client/request/request.h"
+#include "client/sdk/link/coordinator_client.h"
 #include "protocol/job_specification.h"
 #include "protocol/submit_options.h"
 

@@ -4,12 +4,12 @@
 #include <chrono>
 
 #include "base/error.h"
-#include "client/link/coordinator_client.h"
 #include "client/report/console.h"
 #include "client/report/formatting.h"
 #include "client/report/json_output.h"
 #include "client/report/table.h"
 #include "client/request/common_options.h"
+#include "client/sdk/link/coordinator_client.h"
 #include "wire/json.h"
 
 namespace gradmill::client {

@@ -19,10 +19,10 @@
 #include "client/commands/cluster_bootstrap.h"
 #include "client/commands/local_node.h"
 #include "client/commands/log_pipe.h"
-#include "client/login/own_cluster.h"
 #include "client/report/json_output.h"
 #include "client/request/common_options.h"
 #include "client/request/program_name.h"
+#include "client/sdk/login/own_cluster.h"
 #include "net/rpc/listener.h"
 
 namespace gradmill::client {

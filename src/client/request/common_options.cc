@@ -9,8 +9,8 @@
 #include "base/formats/text.h"
 #include "base/program/tls_options.h"
 #include "base/random_id.h"
-#include "client/login/login.h"
-#include "client/login/own_cluster.h"
+#include "client/sdk/login/login.h"
+#include "client/sdk/login/own_cluster.h"
 #include "protocol/model_name.h"
 
 namespace gradmill::client {

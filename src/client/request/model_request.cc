@@ -8,7 +8,7 @@
 #include "base/program/arguments.h"
 #include "client/request/common_options.h"
 #include "client/request/program_name.h"
-#include "ml/activation_name.h"
+#include "ml/config/activation_name.h"
 #include "pipeline/embed/backbone_source.h"
 #include "protocol/model_name.h"
 

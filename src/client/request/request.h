@@ -24,7 +24,7 @@
 #include "protocol/retention.h"
 #include "protocol/run_info.h"
 #include "table/profile/schema.h"
-#include "table/read/read_options.h"
+#include "table/read_options.h"
 
 namespace gradmill::client {
 

@@ -9,7 +9,7 @@
 #include "base/blob_cache.h"
 #include "base/lru_cache.h"
 #include "compute_node/worker/model_cache.h"
-#include "job/task_runner.h"
+#include "job/execution/task_runner.h"
 #include "protocol/task.h"
 
 namespace gradmill::node {

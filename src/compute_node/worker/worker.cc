@@ -12,7 +12,7 @@
 #include "base/random_id.h"
 #include "compute_node/worker/thread_group.h"
 #include "job/result_seal.h"
-#include "ml/learner.h"
+#include "ml/ensemble/learner.h"
 #include "ml/threads/parallel.h"
 
 namespace gradmill::node {

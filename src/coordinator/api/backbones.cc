@@ -8,7 +8,7 @@
 #include "coordinator/api/job_submission.h"
 #include "model/pretrained/runtime.h"
 #include "pipeline/embed/embedding_cache.h"
-#include "pipeline/prediction_job.h"
+#include "pipeline/predict/prediction_job.h"
 #include "protocol/model_name.h"
 #include "wire/imported_backbone.h"
 #include "wire/node_slots.h"

@@ -10,8 +10,8 @@
 #include "pipeline/read/idx_images.h"
 #include "pipeline/split/stage_runner.h"
 #include "table/read/array_table.h"
-#include "table/read/lakehouse.h"
 #include "table/read/read_table.h"
+#include "table/read/source/lakehouse.h"
 
 namespace gradmill::coordinator::web {
 namespace {

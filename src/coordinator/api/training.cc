@@ -6,7 +6,7 @@
 #include "pipeline/submission.h"
 #include "protocol/backbone_name.h"
 #include "protocol/model_name.h"
-#include "table/table_codec.h"
+#include "table/profile/table_codec.h"
 #include "wire/job_convert.h"
 #include "wire/node_slots.h"
 #include "wire/schema_convert.h"

@@ -6,7 +6,7 @@
 
 #include "base/byte_budget.h"
 #include "coordinator/ports/file_store.h"
-#include "table/read/byte_input.h"
+#include "table/byte_input.h"
 #include "table/table.h"
 
 namespace gradmill::coordinator::web {

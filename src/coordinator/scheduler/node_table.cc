@@ -14,7 +14,7 @@
 #include <fmt/format.h>
 
 #include "job/planted.h"
-#include "ml/learner.h"
+#include "ml/ensemble/learner.h"
 
 namespace gradmill::coordinator::sched {
 namespace {

@@ -11,11 +11,11 @@
 
 #include "base/address.h"
 #include "base/blob.h"
-#include "coordinator/registry/model.h"
 #include "coordinator/scheduler/job_event.h"
 #include "coordinator/scheduler/query_statistics.h"
+#include "coordinator/scheduler/registry/model.h"
 #include "job/durable.h"
-#include "job/kinds.h"
+#include "job/execution/kinds.h"
 #include "protocol/job_priority.h"
 #include "protocol/job_status.h"
 #include "protocol/node_status.h"

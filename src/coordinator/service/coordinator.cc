@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "base/error.h"
-#include "job/kinds.h"
+#include "job/execution/kinds.h"
 #include "pipeline/preparer.h"
 #include "wire/description.h"
 

@@ -29,10 +29,10 @@
 #include "coordinator/service/node_sessions.h"
 #include "coordinator/service/note_log.h"
 #include "coordinator/service/shared_scheduler.h"
-#include "coordinator/service/statistics/job_recorders.h"
-#include "coordinator/service/statistics/task_timer.h"
 #include "coordinator/service/submissions.h"
 #include "coordinator/service/work_listener.h"
+#include "coordinator/statistics/job_recorders.h"
+#include "coordinator/statistics/task_timer.h"
 #include "model/evaluation/validation_rows.h"
 #include "pipeline/embed/embedding_cache.h"
 

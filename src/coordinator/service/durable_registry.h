@@ -13,7 +13,7 @@
 #include "base/blob.h"
 #include "base/event_log.h"
 #include "coordinator/ports/job_store.h"
-#include "coordinator/registry/model_registry.h"
+#include "coordinator/scheduler/registry/model_registry.h"
 #include "coordinator/service/blob_repository.h"
 
 namespace gradmill::coordinator {

@@ -12,7 +12,7 @@
 #include "coordinator/service/durable_calls.h"
 #include "coordinator/service/garbage_collector.h"
 #include "coordinator/service/shared_scheduler.h"
-#include "coordinator/service/statistics/job_recorders.h"
+#include "coordinator/statistics/job_recorders.h"
 #include "protocol/retention.h"
 
 namespace gradmill::coordinator {

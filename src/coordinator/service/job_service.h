@@ -15,7 +15,7 @@
 #include "coordinator/service/job_computations.h"
 #include "coordinator/service/model_service.h"
 #include "coordinator/service/shared_scheduler.h"
-#include "coordinator/service/statistics/job_recorders.h"
+#include "coordinator/statistics/job_recorders.h"
 #include "protocol/job_status.h"
 
 namespace gradmill::wire {

@@ -9,7 +9,7 @@
 
 #include "base/error.h"
 #include "base/number.h"
-#include "ml/config_names.h"
+#include "ml/config/config_names.h"
 #include "model/evaluation/difficulty.h"
 #include "model/evaluation/leaderboard.h"
 #include "model/evaluation/plots.h"

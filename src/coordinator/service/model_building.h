@@ -9,8 +9,8 @@
 
 #include "base/blob.h"
 #include "base/blob_loader.h"
-#include "coordinator/registry/model.h"
 #include "coordinator/scheduler/record.h"
+#include "coordinator/scheduler/registry/model.h"
 #include "job/assembly.h"
 #include "model/model_target.h"
 #include "protocol/job_specification.h"

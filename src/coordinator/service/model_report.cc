@@ -4,8 +4,8 @@
 #include <bit>
 #include <cstdint>
 
-#include "ml/config_names.h"
-#include "ml/hyperparameters.h"
+#include "ml/config/config_names.h"
+#include "ml/config/hyperparameters.h"
 #include "model/evaluation/shareable_warning.h"
 #include "protocol/model_name.h"
 #include "wire/diagnostic_convert.h"

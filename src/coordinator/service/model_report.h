@@ -7,7 +7,7 @@
 
 #include <wire/coordinator_types.h>
 
-#include "coordinator/registry/model_registry.h"
+#include "coordinator/scheduler/registry/model_registry.h"
 #include "ml/metrics/metric.h"
 
 namespace gradmill::coordinator {

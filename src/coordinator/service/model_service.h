@@ -12,12 +12,12 @@
 #include <wire/coordinator_types.h>
 
 #include "coordinator/ports/job_store.h"
-#include "coordinator/registry/model.h"
 #include "coordinator/scheduler/record.h"
+#include "coordinator/scheduler/registry/model.h"
 #include "coordinator/scheduler/views.h"
 #include "coordinator/service/blob_repository.h"
 #include "coordinator/service/durable_registry.h"
-#include "coordinator/service/statistics/model_recorders.h"
+#include "coordinator/statistics/model_recorders.h"
 
 namespace gradmill::coordinator {
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "base/error.h"
-#include "coordinator/service/statistics/query_recorder.h"
+#include "coordinator/statistics/query_recorder.h"
 #include "protocol/prediction.h"
 
 namespace gradmill::coordinator {

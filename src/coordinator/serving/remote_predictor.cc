@@ -6,7 +6,7 @@
 #include <fmt/core.h>
 #include <wire/coordinator_types.h>
 
-#include "model/monitoring/input_monitor.h"
+#include "model/input_monitor.h"
 #include "model/tabular_model.h"
 #include "protocol/model_name.h"
 

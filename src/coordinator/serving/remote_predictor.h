@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "base/lru_cache.h"
-#include "coordinator/service/statistics/model_recorders.h"
 #include "coordinator/serving/batcher.h"
+#include "coordinator/statistics/model_recorders.h"
 #include "model/evaluation/prediction_intervals.h"
 #include "model/model.h"
 

@@ -5,8 +5,8 @@
 #include <string>
 
 #include "coordinator/store/blob_catalog.h"
+#include "coordinator/store/lease.h"
 #include "coordinator/store/sql/database.h"
-#include "coordinator/store/sql/lease.h"
 #include "coordinator/store/store.h"
 
 namespace gradmill::coordinator::storage {

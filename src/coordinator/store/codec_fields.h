@@ -10,9 +10,9 @@
 #include <variant>
 
 #include "coordinator/store/codec.h"
-#include "ml/config_fields.h"
-#include "ml/config_names.h"
-#include "ml/hyperparameters.h"
+#include "ml/config/config_fields.h"
+#include "ml/config/config_names.h"
+#include "ml/config/hyperparameters.h"
 #include "protocol/specification_codec.h"
 
 namespace gradmill {

@@ -10,8 +10,8 @@
 #include "coordinator/store/job_upgrade.h"
 #include "coordinator/store/record_writer.h"
 #include "coordinator/store/sql/schema.h"
+#include "ml/ensemble/learner.h"
 #include "ml/kernel/kernels.h"
-#include "ml/learner.h"
 
 namespace gradmill::coordinator::storage {
 namespace {

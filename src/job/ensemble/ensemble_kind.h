@@ -3,7 +3,7 @@
 
 #include <memory>
 
-#include "job/kinds.h"
+#include "job/execution/kinds.h"
 
 namespace gradmill::job {
 

@@ -1,7 +1,7 @@
 // The task that runs a whole fit.
 #pragma once
 
-#include "job/kinds.h"
+#include "job/execution/kinds.h"
 
 namespace gradmill::job {
 

@@ -9,7 +9,7 @@
 #include "job/ensemble/round_merge.h"
 #include "job/ensemble/running_fits.h"
 #include "job/task_output.h"
-#include "ml/rounds/fit_in_rounds.h"
+#include "ml/ensemble/fit_in_rounds.h"
 
 namespace gradmill::job {
 namespace {

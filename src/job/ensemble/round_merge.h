@@ -3,7 +3,7 @@
 
 #include "job/stage.h"
 #include "job/task.h"
-#include "ml/rounds/fit_in_rounds.h"
+#include "ml/ensemble/fit_in_rounds.h"
 
 namespace gradmill::job {
 

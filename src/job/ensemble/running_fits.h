@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "job/ensemble/saved_fit.h"
-#include "job/kinds.h"
+#include "job/execution/kinds.h"
 
 namespace gradmill::job {
 

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "ml/ensemble/fit_record.h"
-#include "ml/member.h"
+#include "ml/inference/member.h"
 #include "ml/problem.h"
 
 namespace gradmill::ml {

@@ -6,7 +6,7 @@
 
 #include "base/error.h"
 #include "ml/ensemble/ensemble_selection.h"
-#include "ml/latency.h"
+#include "ml/inference/latency.h"
 
 namespace gradmill::ml {
 namespace {

@@ -5,7 +5,7 @@
 #include <span>
 
 #include "ml/ensemble/byte_archive.h"
-#include "ml/learner.h"
+#include "ml/ensemble/learner.h"
 #include "ml/training/server_optimizer.h"
 
 namespace gradmill::ml {

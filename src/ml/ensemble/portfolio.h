@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "ml/ensemble/fit_record.h"
-#include "ml/learner.h"
+#include "ml/ensemble/learner.h"
 
 namespace gradmill::ml {
 
@@ -43,7 +43,7 @@ struct Portfolio {
   std::uint32_t members_max = 0;
   SelectionGoal goal{};
   /// If positive, the model keeps only as many candidates and members as can predict a row in this
-  /// many seconds, by the estimates of ml/latency.h. It keeps at least one member.
+  /// many seconds, by the estimates of ml/inference/latency.h. It keeps at least one member.
   double latency_max = 0;
 
   [[nodiscard]] std::uint32_t listed() const {

@@ -9,7 +9,7 @@
 #include "ml/ensemble/ensemble_selection.h"
 #include "ml/ensemble/portfolio.h"
 #include "ml/ensemble/selection_loss.h"
-#include "ml/latency.h"
+#include "ml/inference/latency.h"
 
 namespace gradmill::ml {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "ml/ensemble/fit_control.h"
 #include "ml/ensemble/fit_progress.h"
-#include "ml/samples.h"
+#include "ml/training/samples.h"
 #include "ml/training/training_result.h"
 #include "ml/training_config.h"
 

@@ -5,7 +5,7 @@
 #include <stop_token>
 #include <string_view>
 
-#include "ml/samples.h"
+#include "ml/training/samples.h"
 #include "ml/training/training_result.h"
 #include "ml/training_config.h"
 

@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
-#include "ml/member.h"
-#include "ml/predictor.h"
+#include "ml/inference/member.h"
+#include "ml/inference/predictor.h"
 #include "model/formats/model_file.h"
 
 namespace gradmill::evaluation {

@@ -5,9 +5,9 @@
 #include <vector>
 
 #include "base/stop.h"
-#include "ml/latency.h"
+#include "ml/inference/latency.h"
+#include "ml/inference/predictor.h"
 #include "ml/metrics/losses.h"
-#include "ml/predictor.h"
 #include "model/evaluation/measurement.h"
 #include "model/formats/shard_blob.h"
 

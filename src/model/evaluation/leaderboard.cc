@@ -9,8 +9,8 @@
 #include <nlohmann/json.hpp>
 
 #include "base/json_text.h"
+#include "ml/config/hyperparameters.h"
 #include "ml/ensemble/completed_fits.h"
-#include "ml/hyperparameters.h"
 #include "model/evaluation/trained_model.h"
 
 namespace gradmill::evaluation {

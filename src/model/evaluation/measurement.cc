@@ -7,7 +7,7 @@
 #include "base/stop.h"
 #include "base/time.h"
 #include "ml/ensemble/decision_tuning.h"
-#include "ml/predictor.h"
+#include "ml/inference/predictor.h"
 #include "model/evaluation/leaderboard.h"
 #include "model/evaluation/totals.h"
 #include "model/evaluation/trained_model.h"

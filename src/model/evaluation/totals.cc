@@ -6,7 +6,7 @@
 
 #include "base/stop.h"
 #include "ml/ensemble/balance.h"
-#include "ml/predictor.h"
+#include "ml/inference/predictor.h"
 #include "model/formats/shard_blob.h"
 
 namespace gradmill::evaluation {

@@ -12,7 +12,7 @@
 #include "base/json_codec.h"
 #include "base/number_text.h"
 #include "base/plain_text.h"
-#include "ml/config_names.h"
+#include "ml/config/config_names.h"
 #include "model/evaluation/difficulty.h"
 #include "model/evaluation/prediction_intervals.h"
 #include "model/evaluation/shareable_warning.h"

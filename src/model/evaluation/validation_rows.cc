@@ -8,9 +8,9 @@
 
 #include "base/stop.h"
 #include "base/time.h"
-#include "ml/evaluator.h"
 #include "ml/inputs/sample_blocks.h"
 #include "ml/topology.h"
+#include "ml/training/evaluator.h"
 #include "model/formats/shard_blob.h"
 
 namespace gradmill::evaluation {

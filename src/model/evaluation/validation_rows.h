@@ -10,7 +10,7 @@
 
 #include "base/blob.h"
 #include "base/blob_loader.h"
-#include "ml/samples.h"
+#include "ml/training/samples.h"
 #include "model/evaluation/measurement.h"
 #include "protocol/job_specification.h"
 #include "protocol/validation_result.h"

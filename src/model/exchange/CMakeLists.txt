@@ -1,5 +1,5 @@
 gradmill_sources(gradmill_pipeline_exchange
   SOURCES model_format.cc model_lookup.cc
-          onnx_backbone.cc onnx_crosses.cc onnx_encoder.cc onnx_file.cc onnx_graph.cc onnx_inputs.cc onnx_member.cc
-          onnx_mlp.cc onnx_trees.cc
+          ../onnx/onnx_backbone.cc ../onnx/onnx_crosses.cc ../onnx/onnx_encoder.cc ../onnx/onnx_file.cc ../onnx/onnx_graph.cc ../onnx/onnx_inputs.cc ../onnx/onnx_member.cc
+          ../onnx/onnx_mlp.cc ../onnx/onnx_trees.cc
   LINK onnx_proto protobuf::libprotobuf)

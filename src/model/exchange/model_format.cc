@@ -10,7 +10,7 @@
 #include "base/durable_file.h"
 #include "base/error.h"
 #include "base/mapped_file.h"
-#include "model/exchange/onnx_file.h"
+#include "model/onnx/onnx_file.h"
 #include "table/encode/encoder.h"
 
 namespace gradmill::exchange {

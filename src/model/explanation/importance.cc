@@ -8,7 +8,7 @@
 
 #include "base/error.h"
 #include "base/stop.h"
-#include "ml/predictor.h"
+#include "ml/inference/predictor.h"
 #include "ml/threads/parallel.h"
 #include "model/explanation/row_mixer.h"
 #include "model/explanation/sampling.h"

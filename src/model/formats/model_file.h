@@ -16,7 +16,7 @@
 #include "base/error.h"
 #include "ml/crosses/cross_tables.h"
 #include "ml/decision.h"
-#include "ml/member.h"
+#include "ml/inference/member.h"
 #include "ml/problem.h"
 #include "protocol/backbone_info.h"
 

@@ -12,7 +12,7 @@
 #include "table/date_text.h"
 #include "table/encode/input_cells.h"
 #include "table/profile/column_roles.h"
-#include "table/read/csv/text_input.h"
+#include "table/text_input.h"
 
 namespace gradmill::pipeline {
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "gradmill/evaluation_options.h"
-#include "pipeline/evaluate/evaluation.h"
+#include "pipeline/predict/evaluation.h"
 
 namespace gradmill::pipeline {
 

@@ -4,8 +4,8 @@
 
 #include "base/error.h"
 #include "base/formats/text.h"
-#include "ml/config_names.h"
-#include "ml/hyperparameters.h"
+#include "ml/config/config_names.h"
+#include "ml/config/hyperparameters.h"
 #include "pipeline/options/option_value.h"
 #include "pipeline/options/preset.h"
 

@@ -18,7 +18,7 @@
 #include "pipeline/options/model_recipe.h"
 #include "protocol/precedent.h"
 #include "table/profile/schema.h"
-#include "table/read/read_options.h"
+#include "table/read_options.h"
 
 namespace gradmill::pipeline {
 

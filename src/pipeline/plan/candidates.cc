@@ -5,8 +5,8 @@
 #include <utility>
 #include <vector>
 
+#include "ml/config/hyperparameters.h"
 #include "ml/crosses/cross.h"
-#include "ml/hyperparameters.h"
 #include "ml/learners/mlp/growth.h"
 #include "ml/numerics/random_draws.h"
 #include "pipeline/plan/metric_choice.h"

@@ -4,7 +4,7 @@
 #include <cmath>
 #include <vector>
 
-#include "ml/hyperparameters.h"
+#include "ml/config/hyperparameters.h"
 
 namespace gradmill::pipeline {
 namespace {

@@ -6,7 +6,7 @@
 #include <fmt/core.h>
 
 #include "base/error.h"
-#include "ml/latency.h"
+#include "ml/inference/latency.h"
 #include "pipeline/plan/learners.h"
 
 namespace gradmill::pipeline {

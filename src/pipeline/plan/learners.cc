@@ -7,8 +7,8 @@
 #include <fmt/core.h>
 
 #include "base/error.h"
-#include "ml/config_check.h"
-#include "ml/hyperparameters.h"
+#include "ml/config/config_check.h"
+#include "ml/config/hyperparameters.h"
 #include "ml/learners/mlp/growth.h"
 #include "ml/learners/mlp/mlp_learner.h"
 #include "ml/learners/trees/tree_learner.h"

@@ -9,8 +9,8 @@
 #include <fmt/core.h>
 
 #include "base/error.h"
+#include "ml/config/hyperparameters.h"
 #include "ml/ensemble/portfolio.h"
-#include "ml/hyperparameters.h"
 #include "ml/learners/mlp/growth.h"
 #include "pipeline/options/option_scope.h"
 #include "pipeline/plan/candidates.h"

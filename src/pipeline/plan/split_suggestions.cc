@@ -12,7 +12,7 @@
 #include "base/formats/text.h"
 #include "base/plain_text.h"
 #include "pipeline/plan/folds.h"
-#include "table/read/csv/text_input.h"
+#include "table/text_input.h"
 
 namespace gradmill::pipeline {
 namespace {

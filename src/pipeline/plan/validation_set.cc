@@ -5,8 +5,8 @@
 
 #include "base/error.h"
 #include "ml/parameter_bytes.h"
-#include "model/monitoring/drift.h"
-#include "model/monitoring/input_counts.h"
+#include "model/drift.h"
+#include "model/input_counts.h"
 #include "pipeline/plan/outliers.h"
 #include "pipeline/plan/planning.h"
 #include "pipeline/plan/row_split.h"

@@ -11,7 +11,7 @@
 #include "pipeline/predict/row_details.h"
 #include "protocol/prediction.h"
 #include "table/encode/encoder.h"
-#include "table/read/raw_rows.h"
+#include "table/read/source/raw_rows.h"
 
 namespace gradmill::pipeline {
 

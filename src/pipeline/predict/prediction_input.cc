@@ -10,8 +10,8 @@
 #include "base/error.h"
 #include "base/formats/text.h"
 #include "model/bad_rows.h"
-#include "model/monitoring/drift.h"
-#include "model/monitoring/input_counts.h"
+#include "model/drift.h"
+#include "model/input_counts.h"
 
 namespace gradmill::pipeline {
 namespace {

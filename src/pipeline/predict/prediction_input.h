@@ -24,7 +24,7 @@ struct PredictionInput {
   [[nodiscard]] std::size_t rows() const { return is_table() ? table.rows() : items.size(); }
   /// Returns the names of `count` items, starting at `first`, or nothing if there are no items.
   [[nodiscard]] std::vector<std::string> row_names(std::size_t first, std::size_t count) const;
-  /// Returns the histograms of the table's usable rows; see model/monitoring/drift.h.
+  /// Returns the histograms of the table's usable rows; see model/drift.h.
   [[nodiscard]] InputCounts value_counts(const model::Signature& signature) const;
   /// Returns `warnings` and a summary of the unusable rows, for results without per-row errors.
   [[nodiscard]] Diagnostics all_warnings() const;

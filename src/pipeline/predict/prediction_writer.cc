@@ -13,7 +13,7 @@
 #include "pipeline/predict/class_decision.h"
 #include "pipeline/predict/prediction_json.h"
 #include "table/cell_text.h"
-#include "table/read/csv/text_input.h"
+#include "table/text_input.h"
 
 namespace gradmill::pipeline {
 namespace {

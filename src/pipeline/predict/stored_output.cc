@@ -7,12 +7,12 @@
 #include "base/buckets.h"
 #include "base/plain_text.h"
 #include "base/stop.h"
+#include "model/drift.h"
 #include "model/formats/item_shard.h"
-#include "model/monitoring/drift.h"
-#include "model/monitoring/input_counts.h"
+#include "model/input_counts.h"
 #include "pipeline/predict/class_decision.h"
 #include "pipeline/predict/prediction_input.h"
-#include "table/table_codec.h"
+#include "table/profile/table_codec.h"
 
 namespace gradmill::pipeline {
 

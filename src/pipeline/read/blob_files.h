@@ -5,7 +5,7 @@
 #include <string>
 
 #include "protocol/file_content.h"
-#include "table/read/file_system.h"
+#include "table/read/source/file_system.h"
 
 namespace gradmill::pipeline {
 

@@ -13,10 +13,10 @@
 #include "base/error.h"
 #include "base/plain_text.h"
 #include "protocol/file_name.h"
-#include "table/read/csv/text_input.h"
 #include "table/read/formats/file_format.h"
-#include "table/read/lakehouse.h"
 #include "table/read/read_table.h"
+#include "table/read/source/lakehouse.h"
+#include "table/text_input.h"
 
 namespace gradmill::pipeline {
 namespace {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "pipeline/options/training_options.h"
-#include "table/read/file_system.h"
+#include "table/read/source/file_system.h"
 #include "table/read/table_files.h"
 #include "table/table.h"
 

@@ -11,7 +11,7 @@
 #include "table/cell_text.h"
 #include "table/read/array_columns.h"
 #include "table/read/array_table.h"
-#include "table/read/csv/text_input.h"
+#include "table/text_input.h"
 
 namespace gradmill::pipeline {
 namespace {

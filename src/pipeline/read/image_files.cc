@@ -9,8 +9,8 @@
 #include <fmt/core.h>
 
 #include "base/plain_text.h"
-#include "table/read/csv/text_input.h"
 #include "table/read/formats/file_format.h"
+#include "table/text_input.h"
 
 namespace gradmill::pipeline {
 namespace {

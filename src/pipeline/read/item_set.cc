@@ -13,9 +13,9 @@
 #include "table/cell_text.h"
 #include "table/encode/input_cells.h"
 #include "table/number_index.h"
-#include "table/read/csv/text_input.h"
 #include "table/read/formats/file_format.h"
 #include "table/read/read_table.h"
+#include "table/text_input.h"
 
 namespace gradmill::pipeline {
 namespace {

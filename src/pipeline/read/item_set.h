@@ -10,8 +10,8 @@
 
 #include "model/model.h"
 #include "pipeline/read/image_files.h"
-#include "table/read/byte_input.h"
-#include "table/read/file_system.h"
+#include "table/byte_input.h"
+#include "table/read/source/file_system.h"
 
 namespace gradmill::pipeline {
 

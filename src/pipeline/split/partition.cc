@@ -18,8 +18,8 @@
 #include "table/read/csv/text_buffer.h"
 #include "table/read/formats/arrow_table.h"
 #include "table/read/join_files.h"
-#include "table/read/names.h"
 #include "table/read/partitions.h"
+#include "table/read/source/names.h"
 
 namespace gradmill::pipeline {
 namespace {

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "protocol/file_content.h"
+#include "table/profile/table_codec.h"
 #include "table/read/csv/text_table.h"
-#include "table/table_codec.h"
 
 namespace gradmill::table {
 

@@ -8,8 +8,8 @@
 #include "base/plain_text.h"
 #include "model/signature.h"
 #include "pipeline/split/text_scan.h"
-#include "table/read/names.h"
 #include "table/read/partitions.h"
+#include "table/read/source/names.h"
 
 namespace gradmill::pipeline {
 namespace {

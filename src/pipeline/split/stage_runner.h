@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "base/buckets.h"
+#include "job/preparer.h"
 #include "job/stage.h"
-#include "job/workflow/preparer.h"
 #include "pipeline/read/blob_files.h"
 
 namespace gradmill::pipeline {

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "pipeline/predict/class_decision.h"
+#include "pipeline/predict/prediction_job.h"
 #include "pipeline/predict/stored_output.h"
-#include "pipeline/prediction_job.h"
 #include "pipeline/split/manifest.h"
 #include "pipeline/split/stage_runner.h"
 

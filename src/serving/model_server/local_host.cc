@@ -5,7 +5,7 @@
 
 #include <fmt/core.h>
 
-#include "model/monitoring/input_monitor.h"
+#include "model/input_monitor.h"
 #include "model/tabular_model.h"
 #include "serving/model_server/model_document.h"
 #include "serving/rest/inference/input_metrics.h"

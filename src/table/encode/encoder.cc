@@ -17,7 +17,7 @@
 #include "table/cell_text.h"
 #include "table/date_text.h"
 #include "table/encode/compact_row.h"
-#include "table/read/names.h"
+#include "table/read/source/names.h"
 
 namespace gradmill::table {
 namespace {

@@ -17,7 +17,7 @@
 #include "table/encode/compact_row.h"
 #include "table/encode/encoder.h"
 #include "table/profile/value_counts.h"
-#include "table/read/csv/decimal_separator.h"
+#include "table/read/source/decimal_separator.h"
 
 namespace gradmill::table {
 namespace {

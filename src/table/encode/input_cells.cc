@@ -10,7 +10,7 @@
 #include "table/cell_text.h"
 #include "table/date_text.h"
 #include "table/profile/column_typing.h"
-#include "table/read/csv/decimal_separator.h"
+#include "table/read/source/decimal_separator.h"
 
 namespace gradmill::table {
 namespace {

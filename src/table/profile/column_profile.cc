@@ -11,7 +11,7 @@
 #include "gradmill/options.h"
 #include "table/date_text.h"
 #include "table/profile/column_typing.h"
-#include "table/read/csv/decimal_separator.h"
+#include "table/read/source/decimal_separator.h"
 
 namespace gradmill::table {
 namespace {

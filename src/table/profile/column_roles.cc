@@ -9,7 +9,7 @@
 #include "base/formats/text.h"
 #include "base/number.h"
 #include "gradmill/options.h"
-#include "table/read/csv/text_input.h"
+#include "table/text_input.h"
 
 namespace gradmill::table {
 namespace {

@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "table/date_text.h"
-#include "table/read/csv/text_input.h"
+#include "table/text_input.h"
 #include "table/words.h"
 
 namespace gradmill::table {

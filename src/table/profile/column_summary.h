@@ -7,8 +7,8 @@
 #include <string_view>
 #include <vector>
 
+#include "table/profile/quantity.h"
 #include "table/profile/value_counts.h"
-#include "table/quantity.h"
 #include "table/table.h"
 
 namespace gradmill::table {

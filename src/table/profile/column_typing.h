@@ -8,8 +8,8 @@
 
 #include "base/diagnostic.h"
 #include "base/error.h"
+#include "table/profile/quantity.h"
 #include "table/profile/value_counts.h"
-#include "table/quantity.h"
 
 namespace gradmill::table {
 

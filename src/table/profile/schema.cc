@@ -20,7 +20,7 @@
 #include "table/profile/diagnostics.h"
 #include "table/profile/expected_columns.h"
 #include "table/profile/label_order.h"
-#include "table/read/csv/text_input.h"
+#include "table/text_input.h"
 
 namespace gradmill::table {
 namespace {

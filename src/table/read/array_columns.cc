@@ -11,8 +11,8 @@
 #include "base/error.h"
 #include "base/formats/text.h"
 #include "base/number.h"
-#include "table/read/csv/text_input.h"
-#include "table/read/names.h"
+#include "table/read/source/names.h"
+#include "table/text_input.h"
 
 namespace gradmill::table {
 namespace {

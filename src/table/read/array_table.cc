@@ -13,8 +13,8 @@
 #include "base/formats/text.h"
 #include "base/formats/zip_archive.h"
 #include "table/read/array_columns.h"
-#include "table/read/csv/text_input.h"
-#include "table/read/names.h"
+#include "table/read/source/names.h"
+#include "table/text_input.h"
 
 namespace gradmill::table {
 namespace {

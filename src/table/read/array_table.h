@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "base/error.h"
-#include "table/read/byte_input.h"
-#include "table/read/file_system.h"
+#include "table/byte_input.h"
+#include "table/read/source/file_system.h"
 #include "table/table.h"
 
 namespace gradmill::table {

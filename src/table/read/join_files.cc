@@ -10,7 +10,7 @@
 #include "base/error.h"
 #include "base/formats/text.h"
 #include "table/cell_text.h"
-#include "table/read/names.h"
+#include "table/read/source/names.h"
 
 namespace gradmill::table {
 namespace {

@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include "table/read/file_table.h"
+#include "table/read/source/file_table.h"
 
 namespace gradmill::table {
 

@@ -7,7 +7,7 @@
 
 #include "base/formats/text.h"
 #include "table/cell_text.h"
-#include "table/read/csv/text_input.h"
+#include "table/text_input.h"
 
 namespace gradmill::table {
 namespace {

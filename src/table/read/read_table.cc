@@ -4,12 +4,12 @@
 #include <utility>
 
 #include "base/error.h"
+#include "table/byte_input.h"
 #include "table/read/array_table.h"
-#include "table/read/byte_input.h"
 #include "table/read/formats/file_format.h"
 #include "table/read/join_files.h"
-#include "table/read/lakehouse.h"
 #include "table/read/partitions.h"
+#include "table/read/source/lakehouse.h"
 
 namespace gradmill::table {
 namespace {

@@ -6,11 +6,11 @@
 #include <string_view>
 #include <vector>
 
-#include "table/read/byte_input.h"
-#include "table/read/file_system.h"
-#include "table/read/raw_rows.h"
-#include "table/read/read_options.h"
+#include "table/byte_input.h"
+#include "table/read/source/file_system.h"
+#include "table/read/source/raw_rows.h"
 #include "table/read/table_files.h"
+#include "table/read_options.h"
 #include "table/table.h"
 
 namespace gradmill::table {

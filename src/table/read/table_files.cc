@@ -16,8 +16,8 @@
 #include "table/read/array_table.h"
 #include "table/read/formats/file_format.h"
 #include "table/read/formats/zipped_input.h"
-#include "table/read/lakehouse.h"
 #include "table/read/partitions.h"
+#include "table/read/source/lakehouse.h"
 
 namespace gradmill::table {
 namespace {

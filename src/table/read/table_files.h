@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/diagnostic.h"
-#include "table/read/file_system.h"
+#include "table/read/source/file_system.h"
 
 namespace gradmill::table {
 

@@ -1,4 +1,4 @@
-#include "coordinator/registry/model_registry.h"
+#include "coordinator/scheduler/registry/model_registry.h"
 
 #include <optional>
 #include <string>

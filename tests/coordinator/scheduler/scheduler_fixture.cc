@@ -14,7 +14,7 @@
 #include <gtest/gtest.h>
 
 #include "base/overload.h"
-#include "ml/learner.h"
+#include "ml/ensemble/learner.h"
 
 namespace gradmill::coordinator {
 namespace {

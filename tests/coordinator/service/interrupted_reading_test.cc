@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "coordinator/scheduler/scheduler.h"
-#include "job/kinds.h"
+#include "job/execution/kinds.h"
 
 namespace gradmill::coordinator {
 namespace {

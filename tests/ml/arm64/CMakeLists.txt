@@ -33,8 +33,8 @@ gradmill_library(ml USES base HOT training fits trees boosting WARM learners)
 add_subdirectory("${PROJECT_SOURCE_DIR}/src/ml" ml)
 
 # Emulated arithmetic is slow, so this omits the tests that sweep over large networks.
-add_executable(kernel_test ../compact_test.cc ../exact_math_test.cc ../flush_subnormals_test.cc
-               ../known_checksums_test.cc ../lanes_test.cc ../sparse_tiles_test.cc ../trees_test.cc)
+add_executable(kernel_test ../learners/mlp/compact_test.cc ../exact_math_test.cc ../flush_subnormals_test.cc
+               ../network/known_checksums_test.cc ../lanes_test.cc ../sparse_tiles_test.cc ../learners/trees/trees_test.cc)
 target_include_directories(kernel_test PRIVATE "${PROJECT_SOURCE_DIR}/tests")
 target_compile_definitions(kernel_test PRIVATE GRADMILL_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 target_compile_options(kernel_test PRIVATE -O1 -fstack-reuse=none)  # See src/ml/CMakeLists.txt.

@@ -10,9 +10,9 @@
 #include <gtest/gtest.h>
 
 #include "base/error.h"
-#include "ml/evaluator.h"
 #include "ml/parameter_bytes.h"
 #include "ml/train_shard.h"
+#include "ml/training/evaluator.h"
 #include "model/formats/shard_blob.h"
 
 namespace gradmill::evaluation {

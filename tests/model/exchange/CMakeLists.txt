@@ -1,5 +1,5 @@
 gradmill_test(exchange_test unit
-  SOURCES model_format_test.cc onnx_file_test.cc
+  SOURCES model_format_test.cc ../onnx/onnx_file_test.cc
   LINK gradmill_pipeline onnx)
 
 # Third-party readers run only in the release configuration, because they are not instrumented.

@@ -5,7 +5,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "ml/predictor.h"
+#include "ml/inference/predictor.h"
 #include "ml/stump_member.h"
 #include "model/formats/error_of.h"
 #include "model/formats/small_model.h"

@@ -4,7 +4,7 @@
 #include <set>
 
 #include "coordinator/api/live/timeline.h"
-#include "model/monitoring/input_monitor.h"
+#include "model/input_monitor.h"
 #include "serving/rest/inference/input_metrics.h"
 
 namespace gradmill::coordinator::web {

@@ -1,7 +1,7 @@
 #include "base/number.h"
 #include "coordinator/api/model_data.h"
 #include "coordinator/api/routes/routes.h"
-#include "model/exchange/onnx_file.h"
+#include "model/onnx/onnx_file.h"
 #include "pipeline/evaluate/promotion.h"
 #include "wire/diagnostic_convert.h"
 #include "wire/prediction_convert.h"

@@ -2,7 +2,7 @@
 
 #include "base/number.h"
 #include "base/plain_text.h"
-#include "coordinator/api/live/credential_metrics.h"
+#include "coordinator/api/routes/credential_metrics.h"
 #include "coordinator/api/routes/routes.h"
 
 namespace gradmill::coordinator::web {

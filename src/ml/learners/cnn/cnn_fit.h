@@ -5,8 +5,8 @@
 
 #include <memory>
 
+#include "ml/ensemble/fit_in_rounds.h"
 #include "ml/learners/cnn/cnn_config.h"
-#include "ml/rounds/fit_in_rounds.h"
 
 namespace gradmill::ml {
 

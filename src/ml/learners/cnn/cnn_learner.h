@@ -1,7 +1,7 @@
 // Convolutional networks as a Learner.
 #pragma once
 
-#include "ml/learner.h"
+#include "ml/ensemble/learner.h"
 #include "ml/learners/cnn/cnn_config.h"
 
 namespace gradmill::ml {

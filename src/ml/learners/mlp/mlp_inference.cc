@@ -14,7 +14,7 @@
 #include "ml/numerics/aligned.h"
 #include "ml/numerics/exact_math.h"
 #include "ml/parameter_bytes.h"
-#include "ml/samples.h"
+#include "ml/training/samples.h"
 
 namespace gradmill::ml {
 namespace {

@@ -2,14 +2,14 @@
 
 #include "base/json_codec.h"
 #include "base/number_text.h"
-#include "ml/config_check.h"
-#include "ml/config_fields.h"
+#include "ml/config/config_check.h"
+#include "ml/config/config_fields.h"
 #include "ml/ensemble/resumable_fit.h"
 #include "ml/learners/mlp/growth.h"
 #include "ml/learners/mlp/mlp_member.h"
 #include "ml/learners/mlp/mlp_rounds.h"
 #include "ml/parameter_bytes.h"
-#include "ml/samples.h"
+#include "ml/training/samples.h"
 #include "ml/training/server_optimizer.h"
 
 namespace gradmill::ml {

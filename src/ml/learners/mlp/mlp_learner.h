@@ -4,8 +4,8 @@
 #include <span>
 #include <string>
 
+#include "ml/ensemble/learner.h"
 #include "ml/ensemble/portfolio.h"
-#include "ml/learner.h"
 #include "ml/training_config.h"
 
 namespace gradmill::ml {

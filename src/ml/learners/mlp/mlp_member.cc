@@ -7,9 +7,9 @@
 
 #include "base/check.h"
 #include "base/error.h"
-#include "ml/activation_name.h"
+#include "ml/config/activation_name.h"
+#include "ml/inference/member_settings.h"
 #include "ml/inputs/periodic_embedding.h"
-#include "ml/member_settings.h"
 #include "ml/parameter_bytes.h"
 
 namespace gradmill::ml {

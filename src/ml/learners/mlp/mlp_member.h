@@ -3,8 +3,8 @@
 
 #include <string>
 
-#include "ml/latency.h"
-#include "ml/member.h"
+#include "ml/inference/latency.h"
+#include "ml/inference/member.h"
 #include "ml/member_spec.h"
 #include "ml/training_config.h"
 

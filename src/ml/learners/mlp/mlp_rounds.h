@@ -3,7 +3,7 @@
 
 #include <memory>
 
-#include "ml/rounds/fit_in_rounds.h"
+#include "ml/ensemble/fit_in_rounds.h"
 #include "ml/training_config.h"
 
 namespace gradmill::ml {

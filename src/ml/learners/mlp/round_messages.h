@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "ml/ensemble/fold_metrics.h"
+#include "ml/ensemble/quantization.h"
+#include "ml/ensemble/round_codec.h"
 #include "ml/learners/mlp/mlp_rounds.h"
-#include "ml/rounds/quantization.h"
-#include "ml/rounds/round_codec.h"
 
 namespace gradmill::ml {
 

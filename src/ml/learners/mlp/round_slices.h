@@ -4,9 +4,9 @@
 // and quantising it gives the same bits as without slices. It has a copy of all small fields.
 #pragma once
 
+#include "ml/ensemble/fit_in_rounds.h"
+#include "ml/ensemble/round_codec.h"
 #include "ml/learners/mlp/round_messages.h"
-#include "ml/rounds/fit_in_rounds.h"
-#include "ml/rounds/round_codec.h"
 
 namespace gradmill::ml {
 

@@ -7,12 +7,12 @@
 
 #include "base/stop.h"
 #include "ml/ensemble/fit_start.h"
+#include "ml/ensemble/round_codec.h"
 #include "ml/learners/trees/boosting_loss.h"
 #include "ml/learners/trees/tree_grower.h"
 #include "ml/learners/trees/tree_inputs.h"
 #include "ml/learners/trees/tree_member.h"
 #include "ml/numerics/random_draws.h"
-#include "ml/rounds/round_codec.h"
 
 namespace gradmill::ml {
 namespace {

@@ -4,9 +4,9 @@
 #include <cstdint>
 #include <stop_token>
 
+#include "ml/ensemble/fit_in_rounds.h"
 #include "ml/inputs/sample_rows.h"
 #include "ml/learners/trees/tree_messages.h"
-#include "ml/rounds/fit_in_rounds.h"
 
 namespace gradmill::ml {
 

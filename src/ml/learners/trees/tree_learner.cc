@@ -4,15 +4,15 @@
 #include <cmath>
 
 #include "base/json_codec.h"
-#include "ml/config_check.h"
-#include "ml/config_fields.h"
-#include "ml/latency.h"
+#include "ml/config/config_check.h"
+#include "ml/config/config_fields.h"
+#include "ml/inference/latency.h"
 #include "ml/learners/trees/boosting.h"
 #include "ml/learners/trees/tree_inputs.h"
 #include "ml/learners/trees/tree_member.h"
 #include "ml/learners/trees/tree_messages.h"
 #include "ml/learners/trees/tree_rounds.h"
-#include "ml/samples.h"
+#include "ml/training/samples.h"
 
 namespace gradmill::ml {
 namespace {

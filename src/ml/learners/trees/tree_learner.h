@@ -1,7 +1,7 @@
 // Gradient-boosted trees as a Learner.
 #pragma once
 
-#include "ml/learner.h"
+#include "ml/ensemble/learner.h"
 #include "ml/learners/trees/tree_config.h"
 
 namespace gradmill::ml {

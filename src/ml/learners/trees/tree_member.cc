@@ -7,9 +7,9 @@
 #include <fmt/core.h>
 
 #include "ml/ensemble/byte_archive.h"
-#include "ml/latency.h"
+#include "ml/inference/latency.h"
+#include "ml/inference/member_settings.h"
 #include "ml/learners/trees/tree_inputs.h"
-#include "ml/member_settings.h"
 #include "ml/numerics/exact_math.h"
 #include "ml/topology.h"
 

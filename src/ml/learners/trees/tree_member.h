@@ -5,9 +5,9 @@
 #include <string_view>
 #include <vector>
 
+#include "ml/inference/member.h"
 #include "ml/learners/trees/forest.h"
 #include "ml/learners/trees/tree_config.h"
-#include "ml/member.h"
 
 namespace gradmill::ml {
 

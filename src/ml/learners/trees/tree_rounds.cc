@@ -5,12 +5,12 @@
 #include <utility>
 
 #include "base/checksum.h"
+#include "ml/ensemble/round_codec.h"
 #include "ml/learners/trees/shard_boosting.h"
 #include "ml/learners/trees/tree_member.h"
 #include "ml/metrics/losses.h"
 #include "ml/numerics/flush_subnormals.h"
-#include "ml/rounds/round_codec.h"
-#include "ml/samples.h"
+#include "ml/training/samples.h"
 
 namespace gradmill::ml {
 namespace {

@@ -12,8 +12,8 @@
 
 #include <memory>
 
+#include "ml/ensemble/fit_in_rounds.h"
 #include "ml/learners/trees/tree_config.h"
-#include "ml/rounds/fit_in_rounds.h"
 
 namespace gradmill::ml {
 

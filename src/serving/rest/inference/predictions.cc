@@ -3,7 +3,7 @@
 
 #include "base/plain_text.h"
 #include "model/bad_rows.h"
-#include "model/monitoring/input_counts.h"
+#include "model/input_counts.h"
 #include "model/tabular_model.h"
 #include "net/http/multipart.h"
 #include "pipeline/predict/class_decision.h"

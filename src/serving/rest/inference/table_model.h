@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "model/evaluation/prediction_intervals.h"
-#include "model/exchange/onnx_file.h"
 #include "model/model.h"
+#include "model/onnx/onnx_file.h"
 #include "pipeline/predict/output_columns.h"
 #include "serving/rest/inference/item_rows.h"
 #include "serving/rest/route.h"

@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-#include "model/exchange/onnx_file.h"
+#include "model/onnx/onnx_file.h"
 #include "serving/rest/inference/inference_request.h"
 #include "serving/rest/inference/item_rows.h"
 #include "serving/rest/inference/json_rows.h"

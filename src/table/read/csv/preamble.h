@@ -6,8 +6,8 @@
 #include <string_view>
 #include <vector>
 
-#include "table/read/csv/dialect.h"
-#include "table/read/read_options.h"
+#include "table/read/source/dialect.h"
+#include "table/read_options.h"
 
 namespace gradmill::table {
 

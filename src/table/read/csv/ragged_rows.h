@@ -7,7 +7,7 @@
 
 #include <fmt/core.h>
 
-#include "table/read/names.h"
+#include "table/read/source/names.h"
 
 namespace gradmill::table {
 

@@ -7,8 +7,8 @@
 #include <string_view>
 
 #include "base/error.h"
-#include "table/read/csv/text_input.h"
-#include "table/read/read_options.h"
+#include "table/read_options.h"
+#include "table/text_input.h"
 
 namespace gradmill::table {
 

@@ -12,14 +12,14 @@
 #include "base/error.h"
 #include "base/formats/text.h"
 #include "table/cell_text.h"
-#include "table/read/csv/decimal_separator.h"
 #include "table/read/csv/line_filter.h"
 #include "table/read/csv/preamble.h"
 #include "table/read/csv/quoted_lines.h"
 #include "table/read/csv/ragged_rows.h"
 #include "table/read/csv/row_tile.h"
 #include "table/read/csv/text_buffer.h"
-#include "table/read/names.h"
+#include "table/read/source/decimal_separator.h"
+#include "table/read/source/names.h"
 
 namespace gradmill::table {
 namespace {

@@ -1,9 +1,9 @@
 // Streaming reader for CSV and other delimited text.
 #pragma once
 
-#include "table/read/byte_input.h"
-#include "table/read/file_table.h"
-#include "table/read/raw_rows.h"
+#include "table/byte_input.h"
+#include "table/read/source/file_table.h"
+#include "table/read/source/raw_rows.h"
 
 namespace gradmill::table {
 

@@ -9,7 +9,7 @@
 #include "gradmill/options.h"
 #include "table/cell_text.h"
 #include "table/read/formats/table_worker.h"
-#include "table/read/names.h"
+#include "table/read/source/names.h"
 
 namespace gradmill::table {
 namespace {

@@ -3,8 +3,8 @@
 
 #include <stop_token>
 
-#include "table/read/byte_input.h"
-#include "table/read/read_options.h"
+#include "table/byte_input.h"
+#include "table/read_options.h"
 #include "table/table.h"
 
 namespace gradmill::table {

@@ -6,11 +6,11 @@
 #include <utility>
 
 #include "base/formats/text.h"
-#include "table/read/csv/text_input.h"
 #include "table/read/csv/text_table.h"
 #include "table/read/formats/arrow_table.h"
 #include "table/read/formats/json_lines.h"
 #include "table/read/formats/zipped_input.h"
+#include "table/text_input.h"
 
 namespace gradmill::table {
 namespace {

@@ -4,10 +4,10 @@
 #include <string>
 #include <string_view>
 
-#include "table/read/byte_input.h"
-#include "table/read/file_table.h"
-#include "table/read/raw_rows.h"
-#include "table/read/read_options.h"
+#include "table/byte_input.h"
+#include "table/read/source/file_table.h"
+#include "table/read/source/raw_rows.h"
+#include "table/read_options.h"
 
 namespace gradmill::table {
 

@@ -12,7 +12,7 @@
 #include "base/error.h"
 #include "base/formats/text.h"
 #include "base/json_text.h"
-#include "table/read/names.h"
+#include "table/read/source/names.h"
 
 namespace gradmill::table {
 namespace {

@@ -1,8 +1,8 @@
 // Reads JSON Lines: one flat JSON object per line.
 #pragma once
 
-#include "table/read/byte_input.h"
-#include "table/read/read_options.h"
+#include "table/byte_input.h"
+#include "table/read_options.h"
 #include "table/table.h"
 
 namespace gradmill::table {

@@ -5,8 +5,8 @@
 
 #include "base/error.h"
 #include "base/number.h"
-#include "table/read/csv/text_input.h"
 #include "table/read/formats/table_worker.h"
+#include "table/text_input.h"
 
 namespace gradmill::table {
 namespace {

@@ -11,10 +11,10 @@
 #include "base/error.h"
 #include "base/formats/zip_archive.h"
 #include "base/plain_text.h"
-#include "table/read/csv/text_input.h"
 #include "table/read/formats/file_format.h"
 #include "table/read/formats/table_worker.h"
-#include "table/read/lakehouse.h"
+#include "table/read/source/lakehouse.h"
+#include "table/text_input.h"
 
 namespace gradmill::table {
 namespace {

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "table/read/byte_input.h"
+#include "table/byte_input.h"
 
 namespace gradmill::table {
 
