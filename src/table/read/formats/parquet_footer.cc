@@ -3,7 +3,11 @@
 #include <algorithm>
 #include <cstring>
 #include <functional>
+#include <memory>
 #include <string>
+
+#include <thrift/protocol/TCompactProtocol.h>
+#include <thrift/transport/TBufferTransports.h>
 
 #include "base/error.h"
 
@@ -30,105 +34,146 @@ void require_valid_footer(bool condition) {
   }
 }
 
-/// Visits the values of a struct in Thrift's compact protocol, each after those inside it. This
-/// library does not link Thrift.
-class CompactWalker {
+namespace thrift = apache::thrift::protocol;
+using apache::thrift::transport::TMemoryBuffer;
+
+/// Copies a file's metadata value by value, and so keeps the fields that gradmill does not know.
+class MetadataCopier {
  public:
-  /// `number` is the value of a non-negative integer, and `bytes` the encoding of any value.
-  using Visitor =
-      std::function<void(std::uint64_t path, std::uint64_t number, std::string_view bytes)>;
+  /// Is called after each integer and each struct, whose `number` is 0. Returns the integer to
+  /// write.
+  using Visitor = std::function<std::uint64_t(std::uint64_t path, std::uint64_t number)>;
 
-  static void walk(std::string_view bytes, const Visitor& visit) {
-    CompactWalker(bytes, visit).value(kStruct, 0, 0);
-  }
-
- private:
-  enum Type : unsigned {
-    kFalse = 2,
-    kByte,
-    kI16,
-    kI32,
-    kI64,
-    kDouble,
-    kBinary,
-    kList,
-    kStruct = 12
+  /// The encoded elements of the list of row groups.
+  struct RowGroups {
+    std::uint32_t count = 0;
+    std::string bytes{};
   };
 
-  CompactWalker(std::string_view bytes, const Visitor& visit) : rest_(bytes), visit_(visit) {}
-
-  const char* skip(std::uint64_t count) {
-    require_valid_footer(count <= rest_.size());
-    rest_.remove_prefix(count);
-    return rest_.data() - count;
-  }
-  unsigned byte() { return static_cast<unsigned char>(*skip(1)); }
-  std::uint64_t varint() {
-    std::uint64_t number = 0;
-    for (unsigned shift = 0, next = 0x80; next >= 0x80; shift += 7) {
-      require_valid_footer(shift < 64);
-      next = byte();
-      number |= std::uint64_t{next & 0x7FU} << shift;
-    }
-    return number;
-  }
-
-  // NOLINTNEXTLINE(misc-no-recursion): the depth is bounded
-  void value(unsigned type, std::uint64_t path, std::size_t depth) {
-    require_valid_footer(depth < 32);
-    const char* const begin = rest_.data();
-    std::uint64_t number = 0;
-    if (type >= kI16 && type <= kI64) {
-      number = varint() / 2;  // Zigzag encoding.
-    } else if (type == kByte || type == kDouble || type == kBinary) {
-      skip(type == kByte ? 1 : type == kDouble ? sizeof(double) : varint());
-    } else if (type == kList) {
-      const unsigned header = byte();
-      for (std::uint64_t left = header / 16 == 15 ? varint() : header / 16; left > 0; --left) {
-        value(std::max<unsigned>(header % 16, kByte), path << 8U, depth + 1);
-      }
-    } else if (type == kStruct) {
-      std::uint64_t id = 0;
-      for (unsigned header = byte(); header != 0; header = byte()) {
-        id = header < 16 ? varint() / 2 : id + header / 16;
-        value(header % 16, path << 8U | std::min<std::uint64_t>(id, 0xFF), depth + 1);
-      }
-    } else {
-      require_valid_footer(type <= kFalse);
-    }
-    if (depth <= sizeof path) {
-      visit_(path, number, {begin, rest_.data()});
+  /// The copy has the row groups `replacement`, unless that is null.
+  MetadataCopier(std::string_view metadata, Visitor visit, const RowGroups* replacement = nullptr)
+      : in_(observe(metadata), length_of(metadata), length_of(metadata)),
+        visit_(std::move(visit)),
+        replacement_(replacement) {
+    try {
+      copy(thrift::T_STRUCT, 0, 0);
+    } catch (const apache::thrift::TException&) {
+      require_valid_footer(false);
     }
   }
 
-  std::string_view rest_;
-  const Visitor& visit_;
+  [[nodiscard]] std::string copied() const { return buffer_->getBufferAsString(); }
+  [[nodiscard]] const RowGroups& row_groups() const { return row_groups_; }
+
+ private:
+  using Protocol = thrift::TCompactProtocolT<TMemoryBuffer>;
+  static constexpr std::size_t kDepthMax = 32;
+
+  static std::int32_t length_of(std::string_view bytes) {
+    require_valid_footer(!bytes.empty() && bytes.size() <= INT32_MAX);
+    return static_cast<std::int32_t>(bytes.size());
+  }
+
+  static std::shared_ptr<apache::thrift::TConfiguration> any_length() {
+    return std::make_shared<apache::thrift::TConfiguration>(INT32_MAX);
+  }
+
+  static std::shared_ptr<TMemoryBuffer> observe(std::string_view bytes) {
+    auto* const data = reinterpret_cast<std::uint8_t*>(const_cast<char*>(bytes.data()));
+    return std::make_shared<TMemoryBuffer>(
+        data, length_of(bytes), TMemoryBuffer::OBSERVE, any_length());
+  }
+
+  template <class T>
+  void copy_as_it_is(std::uint32_t (Protocol::*read)(T&), auto write) {
+    T value{};
+    (in_.*read)(value);
+    (out_.*write)(value);
+  }
+
+  template <class T>
+  void copy_integer(std::uint32_t (Protocol::*read)(T&), auto write, std::uint64_t path) {
+    T value = 0;
+    (in_.*read)(value);
+    (out_.*write)(value < 0 ? value
+                            : static_cast<T>(visit_(path, static_cast<std::uint64_t>(value))));
+  }
+
+  void copy(thrift::TType type, std::uint64_t path, std::size_t depth) {
+    require_valid_footer(depth < kDepthMax);
+    if (depth > sizeof path) {
+      path = UINT64_MAX;  // It has overflowed.
+    }
+    switch (type) {
+      case thrift::T_BOOL:
+        return copy_as_it_is<bool>(&Protocol::readBool, &Protocol::writeBool);
+      case thrift::T_BYTE:
+        return copy_as_it_is(&Protocol::readByte, &Protocol::writeByte);
+      case thrift::T_DOUBLE:
+        return copy_as_it_is(&Protocol::readDouble, &Protocol::writeDouble);
+      case thrift::T_STRING:
+        return copy_as_it_is(&Protocol::readBinary, &Protocol::writeBinary);
+      case thrift::T_I16:
+        return copy_integer(&Protocol::readI16, &Protocol::writeI16, path);
+      case thrift::T_I32:
+        return copy_integer(&Protocol::readI32, &Protocol::writeI32, path);
+      case thrift::T_I64:
+        return copy_integer(&Protocol::readI64, &Protocol::writeI64, path);
+      case thrift::T_LIST:
+        return copy_list(path, depth);
+      default:
+        require_valid_footer(type == thrift::T_STRUCT);
+        return copy_struct(path, depth);
+    }
+  }
+
+  void copy_list(std::uint64_t path, std::size_t depth) {
+    if (path == kRowGroupList && replacement_ != nullptr) {
+      in_.skip(thrift::T_LIST);
+      out_.writeListBegin(thrift::T_STRUCT, replacement_->count);
+      buffer_->write(reinterpret_cast<const std::uint8_t*>(replacement_->bytes.data()),
+                     static_cast<std::uint32_t>(replacement_->bytes.size()));
+      return;
+    }
+    thrift::TType type{};
+    std::uint32_t count = 0;
+    in_.readListBegin(type, count);
+    out_.writeListBegin(type, count);
+    const std::uint32_t begin = buffer_->available_read();
+    for (std::uint32_t n = 0; n < count; ++n) {
+      copy(type, path << 8U, depth + 1);
+    }
+    if (path == kRowGroupList && row_groups_.count == 0 && count > 0) {
+      row_groups_ = {count, copied().substr(begin)};
+    }
+  }
+
+  void copy_struct(std::uint64_t path, std::size_t depth) {
+    std::string name;
+    thrift::TType type{};
+    std::int16_t id = 0;
+    in_.readStructBegin(name);
+    out_.writeStructBegin("");
+    for (in_.readFieldBegin(name, type, id); type != thrift::T_STOP;
+         in_.readFieldBegin(name, type, id)) {
+      out_.writeFieldBegin("", type, id);
+      copy(type,
+           path << 8U | std::min<std::uint64_t>(static_cast<std::uint16_t>(id), 0xFF),
+           depth + 1);
+    }
+    in_.readStructEnd();
+    out_.writeFieldStop();
+    out_.writeStructEnd();
+    visit_(path, 0);
+  }
+
+  Protocol in_;
+  const std::shared_ptr<TMemoryBuffer> buffer_ = std::make_shared<TMemoryBuffer>(any_length());
+  Protocol out_{buffer_};
+  const Visitor visit_;
+  const RowGroups* const replacement_;
+  RowGroups row_groups_;
 };
-
-std::string compact_varint(std::uint64_t number) {
-  std::string bytes;
-  for (; number >= 0x80; number >>= 7U) {
-    bytes += static_cast<char>(number | 0x80U);
-  }
-  return bytes + static_cast<char>(number);
-}
-
-/// Copies a struct with the values that `replace` returns, which must not contain each other.
-std::string with_replaced_values(
-    std::string_view metadata,
-    const std::function<std::optional<std::string>(std::uint64_t path, std::uint64_t number)>&
-        replace) {
-  std::string copy;
-  const char* copied = metadata.data();
-  CompactWalker::walk(metadata,
-                      [&](std::uint64_t path, std::uint64_t number, std::string_view old) {
-                        if (const std::optional<std::string> bytes = replace(path, number)) {
-                          copy.append(copied, old.data()).append(*bytes);
-                          copied = old.data() + old.size();
-                        }
-                      });
-  return copy.append(copied, metadata.data() + metadata.size());
-}
 
 }  // namespace
 
@@ -146,7 +191,7 @@ std::vector<ParquetRowGroup> parquet_row_groups(std::string_view footer) {
   ParquetRowGroup group;
   std::uint64_t offset = INT64_MAX;
   std::uint64_t bytes = 0;
-  CompactWalker::walk(footer, [&](std::uint64_t path, std::uint64_t number, std::string_view) {
+  const MetadataCopier reader(footer, [&](std::uint64_t path, std::uint64_t number) {
     if ((path == kDataPageOffset || path == kDictionaryOffset) && number > 0) {
       offset = std::min(offset, number);
     } else if (path == kColumnBytes) {
@@ -167,6 +212,7 @@ std::vector<ParquetRowGroup> parquet_row_groups(std::string_view footer) {
       }
       group = {};
     }
+    return number;
   });
   return groups;
 }
@@ -183,36 +229,27 @@ ParquetBody ParquetBody::of(std::string_view file) {
 
 std::string joined_parquet_footer(std::span<const std::pair<std::uint64_t, std::string>> parts) {
   std::string_view metadata;
-  std::string groups;
-  std::uint64_t group_count = 0;
+  MetadataCopier::RowGroups groups;
   std::uint64_t rows = 0;
   std::uint64_t shift = 0;
-  const auto relocate = [&](std::uint64_t path,
-                            std::uint64_t number) -> std::optional<std::string> {
-    group_count += path == kRowGroup ? 1 : 0;
+  const auto relocate = [&](std::uint64_t path, std::uint64_t number) -> std::uint64_t {
+    groups.count += path == kRowGroup ? 1 : 0;
     rows += path == kGroupRows ? number : 0;
     if (path == kGroupOffset || path == kColumnOffset || path == kDataPageOffset ||
         path == kDictionaryOffset) {
-      return compact_varint(number == 0 ? 0 : 2 * (number + shift));
+      return number == 0 ? 0 : number + shift;
     }
-    return path == kGroupOrdinal ? std::optional(compact_varint(2 * (group_count % 0x8000)))
-                                 : std::nullopt;
+    return path == kGroupOrdinal ? groups.count % 0x8000 : number;
   };
   for (const auto& [page_bytes, of_part] : parts) {
     metadata = of_part;
-    CompactWalker::walk(with_replaced_values(metadata, relocate),
-                        [&](std::uint64_t path, std::uint64_t, std::string_view bytes) {
-                          groups += path == kRowGroup ? bytes : "";
-                        });
+    groups.bytes += MetadataCopier(metadata, relocate).row_groups().bytes;
     shift += page_bytes;
   }
-  const std::string joined = with_replaced_values(metadata, [&](std::uint64_t path, std::uint64_t) {
-    constexpr char kLongListOfStructs = '\xFC';
-    return path == kRowGroupList
-               ? std::optional(kLongListOfStructs + compact_varint(group_count) + groups)
-           : path == kFileRows ? std::optional(compact_varint(2 * rows))
-                               : std::nullopt;
-  });
+  const auto count_rows = [&](std::uint64_t path, std::uint64_t number) {
+    return path == kFileRows ? rows : number;
+  };
+  const std::string joined = MetadataCopier(metadata, count_rows, &groups).copied();
   const auto size = static_cast<std::uint32_t>(joined.size());
   return joined +
          std::string(reinterpret_cast<const char*>(&size), sizeof size).append(kParquetMagic);
