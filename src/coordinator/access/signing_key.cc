@@ -1,15 +1,11 @@
 #include "coordinator/access/signing_key.h"
 
-#include <sodium.h>
-
-#include <array>
 #include <memory>
-#include <span>
-#include <vector>
+#include <system_error>
 
+#include <jwt-cpp/jwt.h>
 #include <nlohmann/json.hpp>
 #include <openssl/core_names.h>
-#include <openssl/ec.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 
@@ -22,17 +18,9 @@ namespace gradmill::coordinator {
 namespace {
 
 namespace openssl = rpc::openssl;
-using DigestContext = std::unique_ptr<EVP_MD_CTX, openssl::Free<&EVP_MD_CTX_free>>;
-using Signature = std::unique_ptr<ECDSA_SIG, openssl::Free<&ECDSA_SIG_free>>;
+using Base64Url = jwt::alphabet::base64url;
 
-// OpenSSL encodes a signature in DER. ES256 concatenates its two numbers (RFC 7518, section 3.4).
-constexpr int kScalarBytes = 32;
-constexpr std::size_t kSignatureBytes = std::size_t{2} * kScalarBytes;
-constexpr std::size_t kDerSignatureBytesMax = 72;
-
-const unsigned char* bytes_in(std::string_view text) {
-  return reinterpret_cast<const unsigned char*>(text.data());
-}
+constexpr std::size_t kSignatureBytes = 64;
 
 /// With a valid key, the libraries fail only when out of memory.
 void require_memory(bool is_done) {
@@ -41,60 +29,22 @@ void require_memory(bool is_done) {
   }
 }
 
-std::string base64url(std::string_view bytes) {
-  std::string text(2 * bytes.size() + 4, '\0');
-  return sodium_bin2base64(text.data(),
-                           text.size(),
-                           bytes_in(bytes),
-                           bytes.size(),
-                           sodium_base64_VARIANT_URLSAFE_NO_PADDING);
+std::string base64url(const std::string& bytes) {
+  return jwt::base::trim<Base64Url>(jwt::base::encode<Base64Url>(bytes));
 }
 
-/// Returns an empty string if `text` is malformed.
-std::string from_base64url(std::string_view text) {
-  std::string bytes(text.size(), '\0');
-  std::size_t size = 0;
-  const int status = sodium_base642bin(reinterpret_cast<unsigned char*>(bytes.data()),
-                                       bytes.size(),
-                                       text.data(),
-                                       text.size(),
-                                       nullptr,
-                                       &size,
-                                       nullptr,
-                                       sodium_base64_VARIANT_URLSAFE_NO_PADDING);
-  bytes.resize(status == 0 ? size : 0);
-  return bytes;
+/// Returns an empty string unless `text` is what base64url() writes, so a token has one spelling.
+std::string from_base64url(const std::string& text) try {
+  std::string bytes = jwt::base::decode<Base64Url>(jwt::base::pad<Base64Url>(text));
+  return base64url(bytes) == text ? bytes : "";
+} catch (const std::runtime_error&) {
+  return {};
 }
 
 /// Returns the encoded header of a key's tokens, and the dot after it.
 std::string token_prefix(const std::string& key_id) {
   const nlohmann::ordered_json header = {{"alg", "ES256"}, {"kid", key_id}, {"typ", "JWT"}};
   return base64url(header.dump()) + '.';
-}
-
-std::string signature_from_der(std::span<const unsigned char> der) {
-  const unsigned char* start = der.data();
-  const Signature parsed(d2i_ECDSA_SIG(nullptr, &start, std::ssize(der)));
-  require_memory(parsed != nullptr);
-  std::string signature(kSignatureBytes, '\0');
-  auto* const to = reinterpret_cast<unsigned char*>(signature.data());
-  BN_bn2binpad(ECDSA_SIG_get0_r(parsed.get()), to, kScalarBytes);
-  BN_bn2binpad(ECDSA_SIG_get0_s(parsed.get()), to + kScalarBytes, kScalarBytes);
-  return signature;
-}
-
-std::vector<unsigned char> signature_to_der(std::string_view signature) {
-  const auto number = [&](int offset) {
-    return BN_bin2bn(bytes_in(signature) + offset, kScalarBytes, nullptr);
-  };
-  const Signature parsed(ECDSA_SIG_new());
-  require_memory(parsed != nullptr &&
-                 ECDSA_SIG_set0(parsed.get(), number(0), number(kScalarBytes)) == 1);
-  std::vector<unsigned char> der(kDerSignatureBytesMax);
-  unsigned char* end = der.data();
-  require_memory(i2d_ECDSA_SIG(parsed.get(), &end) > 0);
-  der.resize(static_cast<std::size_t>(end - der.data()));
-  return der;
 }
 
 }  // namespace
@@ -109,11 +59,11 @@ std::string SigningKey::generate() {
 }
 
 SigningKey::SigningKey(const std::string& pem)
-    : key_(PEM_read_bio_PrivateKey(openssl::reader_of(pem).get(), nullptr, nullptr, nullptr),
-           &EVP_PKEY_free),
-      point_(65, '\0') {
-  require_memory(key_ != nullptr &&
-                 EVP_PKEY_get_octet_string_param(key_.get(),
+    : algorithm_(std::make_shared<const jwt::algorithm::es256>("", pem)), point_(65, '\0') {
+  const openssl::Key key(
+      PEM_read_bio_PrivateKey(openssl::reader_of(pem).get(), nullptr, nullptr, nullptr));
+  require_memory(key != nullptr &&
+                 EVP_PKEY_get_octet_string_param(key.get(),
                                                  OSSL_PKEY_PARAM_PUB_KEY,
                                                  reinterpret_cast<unsigned char*>(point_.data()),
                                                  point_.size(),
@@ -130,33 +80,27 @@ std::string SigningKey::sign(const Claims& claims) const {
                                          {"nbf", claims.not_before},
                                          {"exp", claims.expires}};
   const std::string text = token_prefix(id_) + base64url(grants.dump());
-  const DigestContext context(EVP_MD_CTX_new());
-  std::array<unsigned char, kDerSignatureBytesMax> der{};
-  std::size_t size = der.size();
-  require_memory(
-      context != nullptr &&
-      EVP_DigestSignInit(context.get(), nullptr, EVP_sha256(), nullptr, key_.get()) == 1 &&
-      EVP_DigestSign(context.get(), der.data(), &size, bytes_in(text), text.size()) == 1);
-  return text + '.' + base64url(signature_from_der(std::span(der).first(size)));
+  std::error_code error;
+  const std::string signature = algorithm_->sign(text, error);
+  require_memory(!error);
+  return text + '.' + base64url(signature);
 }
 
 std::optional<Claims> SigningKey::verify(const std::string& token) const {
   // Every token must start with the exact header, which prevents algorithm confusion attacks.
+  // jwt::decode() would parse the JSON of strangers before it checks the signature.
   const std::string prefix = token_prefix(id_);
-  const std::string_view text = std::string_view(token).substr(0, token.rfind('.'));
+  const std::string text = token.substr(0, token.rfind('.'));
   if (!text.starts_with(prefix) || text.size() == token.size()) {
     return std::nullopt;
   }
-  const std::string signature = from_base64url(std::string_view(token).substr(text.size() + 1));
-  if (signature.size() != kSignatureBytes) {
+  const std::string signature = from_base64url(token.substr(text.size() + 1));
+  if (signature.size() != kSignatureBytes) {  // The library would accept padded numbers.
     return std::nullopt;
   }
-  const std::vector<unsigned char> der = signature_to_der(signature);
-  const DigestContext context(EVP_MD_CTX_new());
-  require_memory(context != nullptr &&
-                 EVP_DigestVerifyInit(context.get(), nullptr, EVP_sha256(), nullptr, key_.get()) ==
-                     1);
-  if (EVP_DigestVerify(context.get(), der.data(), der.size(), bytes_in(text), text.size()) != 1) {
+  std::error_code error;
+  algorithm_->verify(text, signature, error);
+  if (error) {
     ERR_clear_error();
     return std::nullopt;
   }

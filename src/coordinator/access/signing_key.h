@@ -7,7 +7,10 @@
 #include <string>
 
 #include <nlohmann/json_fwd.hpp>
-#include <openssl/types.h>
+
+namespace jwt::algorithm {
+struct es256;
+}
 
 namespace gradmill::coordinator {
 
@@ -41,7 +44,7 @@ class SigningKey {
   [[nodiscard]] nlohmann::ordered_json web_key() const;
 
  private:
-  std::shared_ptr<EVP_PKEY> key_;
+  std::shared_ptr<const jwt::algorithm::es256> algorithm_;
   std::string id_;
   std::string point_;  // Uncompressed: the byte 4, then 32 bytes per coordinate.
 };
