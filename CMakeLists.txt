@@ -1,13 +1,10 @@
 cmake_minimum_required(VERSION 4.4)
+set(CMAKE_TOOLCHAIN_FILE "${CMAKE_CURRENT_SOURCE_DIR}/cmake/CondaToolchain.cmake" CACHE FILEPATH "The toolchain")
 project(gradmill VERSION 0.4.0 DESCRIPTION "Reproducible machine learning on CPU clusters"
         LANGUAGES CXX)
 
 if(NOT LINUX)
   message(FATAL_ERROR "gradmill needs Linux; on macOS and Windows, see docs/how-to/install.md")
-endif()
-
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16)
-  message(FATAL_ERROR "gradmill needs GCC 16, not ${CMAKE_CXX_COMPILER_VERSION}; scripts/quickstart can install it")
 endif()
 
 set(CMAKE_CXX_STANDARD 23)
@@ -18,36 +15,16 @@ set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_CXX_FLAGS_RELEASE "-O2 -DNDEBUG")
 
 set(GRADMILL_SANITIZE "" CACHE STRING "Value of -fsanitize")
-option(GRADMILL_BENCHMARKS "Add the benchmark programs" OFF)
 option(GRADMILL_PYTHON "Build the Python extension" OFF)
-option(GRADMILL_TESTS "Build the tests" OFF)
-option(GRADMILL_WERROR "Treat compiler warnings as errors" OFF)
+option(GRADMILL_TESTS "Build the tests, and add the benchmarks as optional targets" OFF)
 
 list(APPEND CMAKE_MODULE_PATH "${PROJECT_SOURCE_DIR}/cmake")
-# GoogleTest's package sets this preference too. Unless it precedes all packages, a later configuration changes the flags.
-set(THREADS_PREFER_PTHREAD_FLAG ON)
 
 include(GNUInstallDirs)
-include(Components)
-include(ModelFormats)
+include(Dependencies)
+include(Libraries)
 include(OpenMPRuntime)
 include(Options)
-include(Thrift)
-
-find_package(OpenSSL REQUIRED COMPONENTS Crypto SSL)
-find_package(Boost 1.74 CONFIG REQUIRED COMPONENTS program_options)
-find_package(Eigen3 REQUIRED NO_MODULE)  # 3.4 or 5
-find_package(fmt 9 REQUIRED)
-find_package(Iconv REQUIRED)
-find_package(nlohmann_json 3.11 REQUIRED)
-find_package(PostgreSQL 12 REQUIRED)
-find_package(spdlog REQUIRED)
-find_package(ZLIB REQUIRED)
-find_library(GRADMILL_XGBOOST xgboost REQUIRED)
-pkg_check_modules(Prometheus REQUIRED IMPORTED_TARGET prometheus-cpp-core)
-pkg_check_modules(Sodium REQUIRED IMPORTED_TARGET libsodium)
-pkg_check_modules(Sqlite REQUIRED IMPORTED_TARGET sqlite3>=3.35)
-pkg_check_modules(Utf8proc REQUIRED IMPORTED_TARGET libutf8proc)
 
 block()
   # Users may link the static libraries into a shared object.
@@ -65,9 +42,9 @@ endif()
 if(GRADMILL_TESTS)
   enable_testing()
   add_subdirectory(tests)
-endif()
-if(GRADMILL_BENCHMARKS)
-  add_subdirectory(bench)
+  if(NOT GRADMILL_SANITIZE)
+    add_subdirectory(bench)
+  endif()
 endif()
 
 include(InstallPrograms)

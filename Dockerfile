@@ -2,7 +2,6 @@
 #   docker build -t gradmill .
 #   docker build -t gradmill:pretrained --target pretrained .
 
-# BASE must have the Debian release on which the package was built.
 ARG BASE=docker.io/library/debian:12-slim
 # The variant `pretrained` copies /usr/local from this image. ONNX Runtime has no build for Python 3.15 yet.
 ARG PYTHON=docker.io/library/python:3.14-slim-bookworm

@@ -1,10 +1,8 @@
-# A development container with the build dependencies; see docs/how-to/install.md. Its context is scripts/support.
+# A development container; see docs/how-to/install.md. The scripts install the toolchain with the help of pip.
 ARG BASE=docker.io/library/debian:12
 FROM ${BASE}
-COPY build-packages.txt /tmp/
 RUN apt-get update \
- && DEBIAN_FRONTEND=noninteractive xargs -a /tmp/build-packages.txt apt-get install -y --no-install-recommends \
-      curl git sudo \
+ && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends ca-certificates curl git python3-pip sudo \
  && useradd --create-home --shell /bin/bash developer \
  && echo 'developer ALL=(root) NOPASSWD: ALL' >/etc/sudoers.d/developer
 USER developer

@@ -4,19 +4,16 @@
 # static link can src/ml/threads/openmp_defaults.cc set a default before that. The Python extension and the
 # installed libraries run in other programs, so they use the shared runtime and set no defaults.
 find_package(OpenMP 4.5 REQUIRED COMPONENTS CXX)
-add_library(gradmill_openmp_defaults OBJECT "${PROJECT_SOURCE_DIR}/src/ml/threads/openmp_defaults.cc")
 add_library(gradmill_openmp INTERFACE)
 add_dependencies(gradmill_openmp gradmill_openmp_defaults)
 
 set(is_executable "$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>")
 target_link_libraries(gradmill_openmp INTERFACE "$<${is_executable}:$<TARGET_OBJECTS:gradmill_openmp_defaults>>")
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  set(GRADMILL_SHARED_OPENMP gomp)
   target_compile_options(gradmill_openmp INTERFACE ${OpenMP_CXX_FLAGS})
   target_link_libraries(gradmill_openmp INTERFACE "$<IF:${is_executable},-l:libgomp.a,gomp>" ${CMAKE_DL_LIBS})
   # XGBoost uses the shared runtime, and must not find some of its functions in the static one.
   target_link_options(gradmill_openmp INTERFACE "LINKER:--exclude-libs,libgomp.a")
 else()
-  set(GRADMILL_SHARED_OPENMP ${OpenMP_CXX_LIBRARIES})
   target_link_libraries(gradmill_openmp INTERFACE OpenMP::OpenMP_CXX)
 endif()

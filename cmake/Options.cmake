@@ -1,26 +1,15 @@
-# Use ccache if it is installed. The settings in CMakePresets.json let checkouts share one cache.
-find_program(GRADMILL_CCACHE ccache)
-if(GRADMILL_CCACHE)
-  set(CMAKE_CXX_COMPILER_LAUNCHER "${GRADMILL_CCACHE}")
-endif()
+# All checkouts share the cache, so paths are made relative. In depend mode, a miss does not run the preprocessor twice.
+file(REAL_PATH "${PROJECT_SOURCE_DIR}/build/shared" shared_cache)
+find_program(GRADMILL_CCACHE ccache REQUIRED)
+set(CMAKE_CXX_COMPILER_LAUNCHER "${GRADMILL_CCACHE}" "cache_dir=${shared_cache}/ccache" "base_dir=${PROJECT_SOURCE_DIR}"
+    depend_mode=true hash_dir=false max_size=2G sloppiness=pch_defines,time_macros)
 
-# Use mold if it is installed: linking would otherwise dominate a rebuild.
-find_program(GRADMILL_MOLD mold)
-if(GRADMILL_MOLD)
-  # mold cannot read the linker script with which g++ adds libatomic, which gradmill does not need.
-  add_link_options(-fuse-ld=mold $<$<CXX_COMPILER_ID:GNU>:-fno-link-libatomic>)
+# Linking would dominate a rebuild without mold. It cannot read the linker script with which g++ adds libatomic, which
+# gradmill does not need.
+if(NOT CMAKE_CROSSCOMPILING)
+  add_link_options(-B${GRADMILL_CONDA}/bin -fuse-ld=mold $<$<CXX_COMPILER_ID:GNU>:-fno-link-libatomic>)
 endif()
-
-# Only some builds of g++ link just the needed libraries by default.
-add_link_options(LINKER:--as-needed)
-
-# Clang would take the standard library of Debian's GCC, which lacks most of C++23.
-if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-  execute_process(COMMAND c++ -print-libgcc-file-name OUTPUT_VARIABLE libgcc COMMAND_ERROR_IS_FATAL ANY)
-  cmake_path(GET libgcc PARENT_PATH gcc_directory)
-  add_compile_options(--gcc-install-dir=${gcc_directory})
-  add_link_options(--gcc-install-dir=${gcc_directory} LINKER:-rpath,${gcc_directory}/../../..)
-endif()
+add_link_options(LINKER:--as-needed LINKER:--gc-sections)
 
 # gradmill_options has the flags that affect code generation and applies to every target.
 # gradmill_warnings applies to hand-written sources only.
@@ -29,7 +18,6 @@ target_include_directories(gradmill_options INTERFACE "${PROJECT_SOURCE_DIR}/src
 # The kernels use fused multiply-add explicitly. Contraction by the compiler would change results.
 target_compile_options(gradmill_options INTERFACE -ffp-contract=off)
 # Before glibc 2.34, threads need a compiler flag, on which a precompiled header and its users must agree.
-find_package(Threads REQUIRED)
 target_link_libraries(gradmill_options INTERFACE Threads::Threads)
 target_compile_definitions(gradmill_options INTERFACE GRADMILL_VERSION="${PROJECT_VERSION}")
 # A timestamp in clang's precompiled headers would defeat ccache.
@@ -54,16 +42,13 @@ if(GRADMILL_SANITIZE)
 endif()
 
 add_library(gradmill_warnings INTERFACE)
-target_compile_options(gradmill_warnings INTERFACE -Wall -Wextra -Wpedantic -Wshadow -Wconversion
+target_compile_options(gradmill_warnings INTERFACE -Werror -Wall -Wextra -Wpedantic -Wshadow -Wconversion
                        -Wnon-virtual-dtor -Wold-style-cast)
 # g++ suspects every function that takes a temporary and returns a reference (GCC PR 107532).
 target_compile_options(gradmill_warnings INTERFACE $<$<CXX_COMPILER_ID:GNU>:-Wno-dangling-reference>)
 # clang applies both more widely than g++, and reports shadowing across the sources of a batch.
 target_compile_options(gradmill_warnings INTERFACE
                        $<$<CXX_COMPILER_ID:Clang>:-Wno-sign-conversion;-Wno-shadow>)
-if(GRADMILL_WERROR)
-  target_compile_options(gradmill_warnings INTERFACE -Werror)
-endif()
 
 # One compiler per core, limited by memory: each needs up to 1.5 GB.
 cmake_host_system_information(RESULT machine QUERY NUMBER_OF_LOGICAL_CORES TOTAL_PHYSICAL_MEMORY)

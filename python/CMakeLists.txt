@@ -1,8 +1,7 @@
-# The extension gradmill._core. pip supplies the interpreter and nanobind; other builds take them from build/tools,
-# which `scripts/support/install-python-packages --tools` creates.
-if(NOT SKBUILD)
-  set(Python_EXECUTABLE "${PROJECT_SOURCE_DIR}/build/tools/bin/python")
-endif()
+# The extension gradmill._core. The interpreter and nanobind come from build/tools, which
+# `scripts/support/install-python-packages --tools` provides. Its real path is the same in every checkout.
+file(REAL_PATH "${PROJECT_SOURCE_DIR}/build/tools" tools)
+set(Python_EXECUTABLE "${tools}/bin/python")
 find_package(Python 3.14 REQUIRED COMPONENTS Interpreter Development.Module)
 find_package(nanobind CONFIG REQUIRED PATHS "${Python_SITELIB}")
 
@@ -13,17 +12,7 @@ nanobind_add_module(gradmill_python NOMINSIZE PROTECT_STACK NB_SUPPRESS_WARNINGS
                     BACKEND_MODULE nanobind_backend STABLE_ABI_VERSION 3.14 ${sources})
 gradmill_compile_together(gradmill_python)
 target_compile_options(gradmill_python PRIVATE ${GRADMILL_WARM_FLAGS})
-gradmill_link(gradmill_python gradmill_client gradmill_warnings)
-
-# NumPy loads Debian's C++ runtime, which is older than the compiler's, and a process can have only one. As with Red
-# Hat's GCC Toolset, the module uses that runtime, and takes the few newer functions from the compiler's archive.
-set(system_runtime "/usr/lib/${CMAKE_LIBRARY_ARCHITECTURE}/libstdc++.so.6")
-if(EXISTS "${system_runtime}" AND NOT CMAKE_TOOLCHAIN_FILE)
-  target_link_libraries(gradmill_python PRIVATE "${system_runtime}")
-  # <iostream> refers to this symbol only to make the runtime create the standard streams. The archive would create
-  # them a second time, so module.cc asks the system's runtime instead.
-  target_link_options(gradmill_python PRIVATE -static-libstdc++ LINKER:--defsym=_ZSt21ios_base_library_initv=0)
-endif()
+gradmill_link(gradmill_python gradmill_client_sdk gradmill_warnings)
 
 # Export only the entry point: other extensions have their own copies of Thrift, protobuf and fmt.
 file(CONFIGURE OUTPUT exports.map CONTENT "{ global: PyInit__core; local: *; };\n")

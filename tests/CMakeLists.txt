@@ -1,5 +1,7 @@
-find_package(GTest 1.12 REQUIRED)
+find_package(GTest CONFIG REQUIRED)
 include(GoogleTest)
+cmake_path(GET PROJECT_BINARY_DIR FILENAME configuration)
+include(suites/Suites.cmake)
 
 # Most tests take longer to compile than to run, so they are not optimised. Directories with
 # compute-heavy tests call gradmill_optimise_tests().
@@ -25,27 +27,12 @@ gradmill_precompile(gradmill_test_headers LINK GTest::gmock HEADERS
   <optional> <random> <set> <span> <string> <string_view> <thread> <variant> <vector> <nlohmann/json.hpp> <gmock/gmock.h>)
 set_target_properties(gradmill_test_headers PROPERTIES GRADMILL_NOT_FUZZED ON)
 
-# gradmill_suite(NAME TESTS … TARGETS …): moves tests from the standard suite to `scripts/test --suite NAME`, which
-# selects the label suite:NAME. Only the target suite_NAME builds the TARGETS. Call it after setting other labels.
-function(gradmill_suite name)
-  cmake_parse_arguments(ARG "" "" "TESTS;TARGETS" ${ARGN})
-  if(NOT TARGET suite_${name})
-    add_custom_target(suite_${name})
-    add_dependencies(suite_${name} client compute_node coordinator)
-  endif()
-  set_property(TEST ${ARG_TESTS} APPEND PROPERTY LABELS suite:${name})
-  foreach(target IN LISTS ARG_TARGETS)
-    set_target_properties(${target} PROPERTIES EXCLUDE_FROM_ALL ON)
-    add_dependencies(suite_${name} ${target})
-  endforeach()
-endfunction()
-
 # gradmill_test_library(NAME SOURCES … LINK …): adds a library shared by several test executables.
 function(gradmill_test_library name)
-  add_library(${name} STATIC)
-  gradmill_sources(${name} ${ARGN})
+  cmake_parse_arguments(ARG "" "" "SOURCES;LINK" ${ARGN})
+  add_library(${name} STATIC ${ARG_SOURCES})
   gradmill_compile_together(${name})
-  target_link_libraries(${name} PUBLIC gradmill_options PRIVATE gradmill_warnings)
+  target_link_libraries(${name} PUBLIC gradmill_options ${ARG_LINK} PRIVATE gradmill_warnings)
 endfunction()
 
 # gradmill_test_program(NAME SOURCES … LINK …): adds a GoogleTest executable.
@@ -57,21 +44,22 @@ function(gradmill_test_program name)
   if(CMAKE_CXX_FLAGS_RELEASE STREQUAL "-O0")  # Precompiled headers require the same -O level.
     target_precompile_headers(${name} REUSE_FROM gradmill_test_headers)
   endif()
-  target_include_directories(${name} PRIVATE "${PROJECT_SOURCE_DIR}/tests")
-  gradmill_link(${name} ${ARG_LINK} GTest::gmock GTest::gtest_main gradmill_options gradmill_warnings)
+  gradmill_link(${name} ${ARG_LINK} gradmill_test_composition gradmill_test_paths GTest::gmock GTest::gtest_main
+                gradmill_warnings)
 endfunction()
 
 # gradmill_test(NAME LABEL SOURCES … LINK …): adds a GoogleTest executable and registers its test cases with CTest.
-cmake_path(GET PROJECT_BINARY_DIR FILENAME configuration)
+# SLOW and SWEEPS take GoogleTest filters. The suite `faults` runs both with every case, and `standard` omits the SLOW.
 function(gradmill_test name label)
-  gradmill_test_program(${name} ${ARGN})
+  cmake_parse_arguments(ARG "" "" "SOURCES;LINK;SLOW;SWEEPS" ${ARGN})
+  gradmill_test_program(${name} SOURCES ${ARG_SOURCES} LINK ${ARG_LINK})
   # With sanitizers, process start-up takes longer than most unit tests, so run the tests in four
   # shards instead of one process each.
   if(GRADMILL_SANITIZE AND label STREQUAL "unit")
     foreach(part RANGE 3)
       add_test(NAME ${configuration}.${name}.${part} COMMAND ${name} --gtest_brief=1)
       set_tests_properties(${configuration}.${name}.${part} PROPERTIES LABELS unit COST 5 TIMEOUT 600 PROCESSORS 2
-                           ENVIRONMENT "GTEST_TOTAL_SHARDS=4;GTEST_SHARD_INDEX=${part};${sanitizer_environment}")
+                           ENVIRONMENT "GTEST_TOTAL_SHARDS=4;GTEST_SHARD_INDEX=${part}")
     endforeach()
     return()
   endif()
@@ -87,44 +75,48 @@ function(gradmill_test name label)
       set(processors 2)
     endif()
   endif()
-  gtest_discover_tests(${name} TEST_PREFIX "${configuration}." DISCOVERY_MODE PRE_TEST DISCOVERY_TIMEOUT 60
-                       PROPERTIES LABELS ${label} TIMEOUT ${timeout} COST ${cost} PROCESSORS ${processors})
+  set(discovery DISCOVERY_MODE PRE_TEST DISCOVERY_TIMEOUT 60 PROPERTIES TIMEOUT ${timeout} COST ${cost} PROCESSORS ${processors})
+  set(standard "*")
+  if(NOT GRADMILL_SANITIZE AND (ARG_SLOW OR ARG_SWEEPS))
+    string(JOIN : complete ${ARG_SLOW} ${ARG_SWEEPS})
+    gtest_discover_tests(${name} TEST_PREFIX "${configuration}.complete." TEST_FILTER "${complete}" ${discovery}
+                         LABELS suite:faults ENVIRONMENT GRADMILL_TEST_STRIDE=1)
+    string(JOIN : slow ${ARG_SLOW})
+    set(standard "*-${slow}")
+  endif()
+  gtest_discover_tests(${name} TEST_PREFIX "${configuration}." TEST_FILTER "${standard}" ${discovery} LABELS ${label})
 endfunction()
 
+# gradmill_library_test(SOURCES … LINK …): the unit tests of the library with the same folder in src/. The target of
+# tests/net/http, for example, is net_http_test. It takes the arguments of gradmill_test().
+function(gradmill_library_test)
+  file(RELATIVE_PATH folder "${PROJECT_SOURCE_DIR}/tests" "${CMAKE_CURRENT_SOURCE_DIR}")
+  gradmill_library_name(library ${folder})
+  string(REPLACE / _ name ${folder}_test)
+  gradmill_test(${name} unit LINK ${library} ${ARGN})
+  set_target_properties(${library} PROPERTIES GRADMILL_TEST ${name})
+endfunction()
+
+add_subdirectory(support)
 add_subdirectory(certificates)
 add_subdirectory(mounts)
 if(NOT only_threads)  # Listed early: it has the longest unit test.
   add_subdirectory(pipeline)
 endif()
-add_subdirectory(blob)
-add_subdirectory(job)
-add_subdirectory(net/rpc)
-add_subdirectory(coordinator/adapter)
-add_subdirectory(coordinator/service)
-add_subdirectory(coordinator/serving)
-add_subdirectory(coordinator/store)
-add_subdirectory(compute_node)
-add_subdirectory(ml)
-add_subdirectory(worker)
-add_subdirectory(web)
-add_subdirectory(ha)
+foreach(folder IN ITEMS blob compute_node coordinator/access coordinator/adapter coordinator/api coordinator/service
+                        coordinator/serving coordinator/statistics coordinator/store ha job ml ml/learners/trees net
+                        net/http web worker)
+  add_subdirectory(${folder})
+endforeach()
 if(NOT only_threads)
-  add_subdirectory(base)
+  foreach(folder IN ITEMS api base base/program client client/sdk coordinator coordinator/scheduler ml/ensemble
+                          ml/learners/cnn ml/learners/mlp ml/network model model/onnx pipeline/evaluate pipeline/options
+                          protocol serving/model_server serving/rest simulation system table wire)
+    add_subdirectory(${folder})
+  endforeach()
+endif()
+if(NOT GRADMILL_SANITIZE)
   add_subdirectory(chaos)
-  add_subdirectory(client)
-  add_subdirectory(coordinator/command_line)
-  add_subdirectory(coordinator/scheduler)
-  add_subdirectory(model)
-  add_subdirectory(model/evaluation)
-  add_subdirectory(model/exchange)
-  add_subdirectory(net/faults)
-  add_subdirectory(model/formats)
-  add_subdirectory(base/program)
-  add_subdirectory(protocol)
-  add_subdirectory(simulation)
-  add_subdirectory(system)
-  add_subdirectory(table)
-  add_subdirectory(wire)
 endif()
 if(GRADMILL_SANITIZE MATCHES fuzzer)
   add_subdirectory(fuzz)
@@ -137,25 +129,25 @@ if(GRADMILL_PYTHON)
 endif()
 
 if(configuration STREQUAL "release")
+  add_subdirectory(deploy)
   add_subdirectory(journeys)
+  add_subdirectory(lint)
   add_subdirectory(soak)
-  add_test(NAME layering COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/layering.sh ${PROJECT_SOURCE_DIR})
-  add_test(NAME format COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/format.sh ${PROJECT_SOURCE_DIR})
-  set_tests_properties(format PROPERTIES SKIP_RETURN_CODE 77)
   add_test(NAME source_links COMMAND ${python} -B ${CMAKE_CURRENT_SOURCE_DIR}/source_links.py ${PROJECT_SOURCE_DIR})
   add_test(NAME documentation COMMAND ${PROJECT_SOURCE_DIR}/scripts/docs)
-  set_tests_properties(format documentation PROPERTIES COST 10)
-  if(TARGET gradmill_kernels_avx512)
-    add_test(NAME older_cpus COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/system/older_cpus.sh
-             ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR})
-    set_tests_properties(older_cpus PROPERTIES LABELS system COST 10 TIMEOUT 300 SKIP_RETURN_CODE 77)
-  endif()
+  set_tests_properties(documentation PROPERTIES COST 10)
+  # The standard suite runs this only where QEMU is installed, which conda-forge lacks.
+  foreach(name IN ITEMS older_cpus older_cpus.installed)
+    add_test(NAME ${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/system/older_cpus.sh ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR})
+    set_tests_properties(${name} PROPERTIES LABELS system COST 10 TIMEOUT 300 SKIP_RETURN_CODE 77)
+  endforeach()
+  gradmill_suite(integrations emulation NEEDS debian/qemu-user TESTS older_cpus.installed)
   add_test(NAME completion COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/system/completion.sh
            ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR})
   set_tests_properties(completion PROPERTIES LABELS system TIMEOUT 120)
   add_test(NAME man_pages COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/system/man_pages.sh
            ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR})
-  set_tests_properties(man_pages PROPERTIES LABELS system TIMEOUT 60 SKIP_RETURN_CODE 77)
+  set_tests_properties(man_pages PROPERTIES LABELS system TIMEOUT 60)
   add_test(NAME quickstart COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/system/quickstart.sh
            ${PROJECT_SOURCE_DIR})
   set_tests_properties(quickstart PROPERTIES PROCESSORS 2 COST 100 TIMEOUT 300 LABELS system)
@@ -165,14 +157,9 @@ if(configuration STREQUAL "release")
 
   add_test(NAME quality WORKING_DIRECTORY ${PROJECT_SOURCE_DIR} COMMAND ${python} -B -m pytest -rxX tests/quality)
   set_tests_properties(quality PROPERTIES TIMEOUT 2400 ENVIRONMENT GRADMILL_BIN=${PROJECT_BINARY_DIR}/bin)
-  gradmill_suite(quality TESTS quality)
-
-  add_test(NAME clang-tidy COMMAND ${python} -B ${CMAKE_CURRENT_SOURCE_DIR}/tidy.py
-           ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR})
-  set_tests_properties(clang-tidy PROPERTIES PROCESSORS 2 COST 100 TIMEOUT 3600)
-  gradmill_suite(lint TESTS clang-tidy)
+  gradmill_suite(quality quality TESTS quality)
 
   add_test(NAME bench_report COMMAND ${python} -B ${CMAKE_CURRENT_SOURCE_DIR}/bench/report_test.py)
   set_tests_properties(bench_report PROPERTIES TIMEOUT 30)
-  gradmill_suite(bench TESTS bench_report)
+  gradmill_suite(integrations bench TESTS bench_report)
 endif()

@@ -1,11 +1,19 @@
-# The programs that the tests run with the conda-forge toolchain. scripts/test installs them into build/conda-tests.
+# The programs that the tests and the linters run. scripts/support/install-test-tools installs them.
 name: gradmill-tests
 channels:
   - conda-forge
 dependencies:
-  - curl=8.23.0
-  - git=2.56.0
-  - jq=1.8.2
-  - postgresql=18.6
-  - procps-ng=4.0.6
-  - prometheus=2.34.0
+  # Other releases format and lint differently. Clang also compiles the preset asan.
+  - clang-22
+  - clang-tools=22
+  - llvm-openmp
+  - shellcheck=0.11
+  - curl>=8.23
+  - git>=2.56
+  - groff>=1.23
+  - jq>=1.8
+  - minio-server>=2025
+  - nodejs=26
+  - postgresql=18
+  - procps-ng>=4
+  - prometheus>=2.34

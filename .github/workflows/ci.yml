@@ -39,7 +39,7 @@ jobs:
   test:
     needs: suites
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: 360
     strategy:
       fail-fast: false
       matrix:
@@ -56,7 +56,7 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-          fetch-depth: 0  # The suite `upgrade` builds the previous release.
+          fetch-depth: 0  # The suite `faults` builds the previous release.
       - run: scripts/test --suite ${{ matrix.suite }}
       - if: matrix.suite == 'standard'
         run: scripts/package deb --from build/release

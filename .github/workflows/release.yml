@@ -29,7 +29,7 @@ jobs:
           persist-credentials: false
       - run: scripts/release --tag "$GITHUB_REF_NAME"
       - name: Test the wheel that will be published
-        run: GRADMILL_WHEEL=$(echo dist/release/pypi/*.whl) scripts/test --suite wheel
+        run: GRADMILL_WHEEL=$(echo dist/release/pypi/*.whl) scripts/test --suite deploy -L wheel
       - uses: actions/upload-artifact@v5
         with:
           name: release

@@ -1,17 +1,15 @@
 """Measures what it costs to build, test and install each commit, and compares it with the first commit.
 
-Each commit gets a fresh clone, without a compiler cache or a pip cache. Times are CPU seconds (user plus system).
-Missing Debian packages are installed at the expense of the first commit, so run the measured scripts once beforehand.
+Each commit gets a fresh clone and empty caches, so it installs its toolchain. Times are CPU seconds (user plus system).
 """
 import argparse
-import json
 import os
 import resource
-import shlex
 import shutil
 import subprocess
 import sys
 import tempfile
+import time
 from pathlib import Path
 from typing import Iterator, NamedTuple
 
@@ -33,20 +31,14 @@ def cpu_seconds_of_children() -> float:
 
 
 class Clone:
-    """A fresh checkout of one commit in `scratch`, with a compiler that logs its translation units."""
+    """A fresh checkout of one commit in `scratch`. The clones of one `scratch` share their caches."""
 
-    def __init__(self, commit: str, scratch: Path) -> None:
-        commit, _, toolchain = commit.partition(":")
-        self.scratch, self.root, self.units = scratch, scratch / "clone", scratch / "units.jsonl"
+    def __init__(self, commit: str, scratch: Path, name: str = "clone") -> None:
+        self.scratch, self.root = scratch, scratch / name
         run(["git", "clone", "--quiet", "--no-checkout", str(ROOT), str(self.root)])
         run(["git", "-C", str(self.root), "checkout", "--quiet", commit])
-        # The project replaces CMAKE_CXX_COMPILER_LAUNCHER with ccache, so the timer poses as the compiler.
-        timer = [sys.executable, "-IS", str(Path(__file__).with_name("compiler_timer.py")), str(self.units)]
-        compiler = scratch / "c++"
-        compiler.write_text(f'#!/bin/sh\nexec {shlex.join(timer)} {os.environ.get("CXX", "c++")} "$@"\n')
-        compiler.chmod(0o755)
-        self.environment = os.environ | {"CXX": str(compiler), "CCACHE_DISABLE": "1", "PIP_NO_CACHE_DIR": "1",
-                                         "GRADMILL_TOOLCHAIN": toolchain}
+        self.environment = os.environ | {"GRADMILL_BUILD_CACHE": str(scratch / "cache"), "CCACHE_DIR": str(scratch / "ccache"),
+                                         "PIP_NO_CACHE_DIR": "1"}
         self.environment.pop("PYTHONPATH", None)  # It points into the checkout that runs this benchmark.
 
     def cpu_seconds(self, script: str, *arguments: str) -> float:
@@ -63,16 +55,9 @@ class Clone:
 
 def quickstart(clone: Clone) -> Iterator[Measurement]:
     yield Measurement("quickstart", clone.cpu_seconds("scripts/quickstart"), "s")
-    if not clone.units.exists():  # The conda-forge toolchain chooses its own compiler.
-        return
-    units = [json.loads(line) for line in clone.units.read_text().splitlines()]
-    total = sum(unit["seconds"] for unit in units)
-    slowest, largest = (max(units, key=lambda unit: unit[field]) for field in ("seconds", "bytes"))
-    yield Measurement("compilation", total, "s")
-    yield Measurement("slowest translation unit", slowest["seconds"], "s", slowest["output"])
-    yield Measurement("  its share of the compilation", slowest["seconds"] / total)
-    yield Measurement("  its memory", slowest["bytes"] / GB, "GB")
-    yield Measurement("peak compiler memory", largest["bytes"] / GB, "GB", largest["output"])
+    steps = [line.split("\t") for line in (clone.root / "build/release/.ninja_log").read_text().splitlines()[1:]]
+    milliseconds, output = max((int(end) - int(start), output) for start, end, _, output, _ in steps)
+    yield Measurement("slowest translation unit", milliseconds / 1000, "s", f"wall time of {output}")
 
 
 def installation(clone: Clone) -> Iterator[Measurement]:
@@ -94,11 +79,11 @@ def wheel(clone: Clone) -> Iterator[Measurement]:
 def measure(commit: str, options: argparse.Namespace) -> Iterator[Measurement]:
     with tempfile.TemporaryDirectory(prefix="gradmill-bench-") as scratch:
         if options.keep:
-            scratch = options.keep.resolve() / commit.replace(":", "-")
+            scratch = options.keep.resolve() / commit
             scratch.mkdir(parents=True)
         clone = Clone(commit, Path(scratch))
         yield from quickstart(clone)
-        if options.wheel and commit.endswith(":conda"):  # The wheel is always built with this toolchain.
+        if options.wheel:
             yield from wheel(clone)
         if options.install and (clone.root / "scripts/install").exists():
             # The tests must not profit from what the installation builds, so the clone is restored afterwards.
@@ -109,26 +94,28 @@ def measure(commit: str, options: argparse.Namespace) -> Iterator[Measurement]:
             snapshot.rename(clone.root)
         if options.test:
             yield Measurement("scripts/test", clone.cpu_seconds("scripts/test"), "s")
+        if options.second:
+            start = time.monotonic()
+            Clone(commit, Path(scratch), "second").cpu_seconds("scripts/test")
+            yield Measurement("  in a second checkout", time.monotonic() - start, "s", "wall time")
 
 
 def resolve(name: str) -> str:
-    name, colon, toolchain = name.partition(":")
     try:
-        commit = run(["git", "rev-parse", "--short", "--verify", "--end-of-options", f"{name}^{{commit}}"]).stdout.strip()
-        return commit + colon + toolchain
+        return run(["git", "rev-parse", "--short", "--verify", "--end-of-options", f"{name}^{{commit}}"]).stdout.strip()
     except Failed as error:
         raise argparse.ArgumentTypeError(f"'{name}' is not a commit") from error
 
 
 def main() -> int:
     parser = argparse.ArgumentParser("scripts/bench --build", description=__doc__)
-    parser.add_argument("commits", nargs="*", type=resolve, metavar="COMMIT[:TOOLCHAIN]",
-                        help="such as HEAD:conda; default: HEAD")
+    parser.add_argument("commits", nargs="*", type=resolve, metavar="COMMIT", help="default: HEAD")
     parser.add_argument("--test", action="store_true", help="also measure scripts/test after the quickstart")
+    parser.add_argument("--second", action="store_true", help="with --test, also time scripts/test in a second checkout")
     parser.add_argument("--install", action="store_true",
                         help="also measure scripts/install after the quickstart, in the commits that have it")
     parser.add_argument("--wheel", action="store_true",
-                        help="for COMMIT:conda, also measure the wheel's size, and the time from its file to a trained model")
+                        help="also measure the wheel's size, and the time from its file to a trained model")
     parser.add_argument("--keep", type=Path, metavar="DIR", help="keep the clones in DIR, for scripts/bench --compare")
     options = parser.parse_intermixed_args()
     commits = options.commits or [resolve("HEAD")]

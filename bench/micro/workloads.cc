@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "ml/kernel/kernel_table.h"
 #include "ml/letters.h"
+#include "support/paths.h"
 
 namespace gradmill::bench {
 namespace {
@@ -21,7 +22,7 @@ double product_flop(const ml::TrainingConfig& rule) {
 }  // namespace
 
 ml::Shard letters(const std::string& name) {
-  return ml::read_letters(GRADMILL_SOURCE_DIR "/data/letters/" + name);
+  return ml::read_letters(source_path("data/letters/") + name);
 }
 
 ml::Shard pixels(std::uint32_t rows, const ml::Topology& topology) {

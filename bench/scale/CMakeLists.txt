@@ -6,4 +6,5 @@ gradmill_link(scale_replay gradmill_coordinator)
 
 add_test(NAME scale_smoke COMMAND ${PROJECT_SOURCE_DIR}/build/venv/bin/python -B
          ${PROJECT_SOURCE_DIR}/tests/bench/scale_test.py)
-set_tests_properties(scale_smoke PROPERTIES LABELS suite:bench TIMEOUT 300 PROCESSORS 2)
+set_tests_properties(scale_smoke PROPERTIES TIMEOUT 300 PROCESSORS 2)
+gradmill_suite(integrations bench TARGETS benchmarks TESTS scale_smoke)

@@ -22,6 +22,7 @@
 #include "net/rpc/connection.h"
 #include "net/rpc/server.h"
 #include "requests.h"
+#include "support/paths.h"
 #include "system/cluster.h"
 
 namespace gradmill::bench {
@@ -51,7 +52,8 @@ struct Serving {
 
   /// Trains a letters model with 24 hidden units.
   Serving() {
-    const system_test::Ended trained = cluster.train({GRADMILL_LETTERS, "3", "75", "24", "0.0001"});
+    const system_test::Ended trained =
+        cluster.train({letters_directory(), "3", "75", "24", "0.0001"});
     if (trained.code != 0) {
       throw std::runtime_error("the client failed: " + trained.err);
     }
@@ -187,7 +189,13 @@ void by_nginx(const Print& print) {
       "access_log off; keepalive_requests 1000000000; client_body_temp_path .; proxy_temp_path .; "
       "fastcgi_temp_path .; uwsgi_temp_path .; scgi_temp_path .; server { listen 127.0.0.1:" +
           std::to_string(port.number()) + "; return 200 '{}'; } }");
-  Process nginx({GRADMILL_NGINX, "-e", "stderr", "-p", directory.path(), "-c", "nginx.conf"});
+  Process nginx({gradmill::source_path("build/nginx/nginx"),
+                 "-e",
+                 "stderr",
+                 "-p",
+                 directory.path(),
+                 "-c",
+                 "nginx.conf"});
   if (!nginx.wait_for_output("getrlimit", std::chrono::seconds(10))) {
     throw std::runtime_error("nginx does not start; scripts/bench --serving fetches it: " +
                              nginx.err());
@@ -212,7 +220,7 @@ void batches(const Print& print) {
 void while_training(const Print& print) {
   const Serving serving;
   Process client(system_test::command(
-      "client", serving.cluster.train_args({GRADMILL_LETTERS, "100000", "75", "24", "0.0001"})));
+      "client", serving.cluster.train_args({letters_directory(), "100000", "75", "24", "0.0001"})));
   if (!client.wait_for_output("round 2/", std::chrono::seconds(30))) {
     throw std::runtime_error("the training does not begin: " + client.err());
   }

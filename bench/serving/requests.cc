@@ -10,6 +10,7 @@
 #include <wire/CoordinatorService.h>
 
 #include "ml/letters.h"
+#include "support/paths.h"
 
 namespace gradmill::bench {
 namespace {
@@ -47,7 +48,7 @@ std::string hello_frame(std::int32_t protocol_version) {
 }
 
 Call thrift_prediction(std::size_t rows) {
-  const std::string path = std::string(GRADMILL_LETTERS) + "/validate_letters.txt";
+  const std::string path = source_path("data/letters/validate_letters.txt");
   const ml::Shard shard = ml::read_letters(path);
   const auto& bytes = std::get<std::vector<std::uint8_t>>(shard.values);
   wire::PredictRequest request;

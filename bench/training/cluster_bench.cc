@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "byte_relay.h"
+#include "support/paths.h"
 #include "system/cluster.h"
 
 namespace gradmill::bench {
@@ -114,7 +115,7 @@ double wire_bytes_ratio() {
     };
     const double before = total();
     static_cast<void>(
-        train(cluster, {GRADMILL_LETTERS, std::to_string(rounds), "1", kHidden, "0.0001"}));
+        train(cluster, {letters_directory(), std::to_string(rounds), "1", kHidden, "0.0001"}));
     return total() - before;
   };
   static_cast<void>(bytes_of(1));  // Caches the shards on both nodes.
@@ -128,7 +129,7 @@ double wall_example_s() {
   const Cluster cluster;
   std::vector<double> walls;
   for (int repeat = 0; repeat < kRepeats; ++repeat) {
-    walls.push_back(train(cluster, {GRADMILL_LETTERS, "3", "75", "24", "0.0001"}));
+    walls.push_back(train(cluster, {letters_directory(), "3", "75", "24", "0.0001"}));
   }
   return median(walls);
 }
@@ -156,7 +157,7 @@ double durability_cost() {
   const Cluster durable(options);
   options.coordinator = "forgetful_coordinator";
   const Cluster forgetful(options);
-  return added_share(durable, forgetful, {GRADMILL_LETTERS, "3", "75", "24", "0.0001"}, 31);
+  return added_share(durable, forgetful, {letters_directory(), "3", "75", "24", "0.0001"}, 31);
 }
 
 /// The share of a job of about a second that heartbeats take.
@@ -172,7 +173,7 @@ double heartbeat_cost() {
                                  "--forget-after",
                                  "40min"};
   const Cluster never(options);
-  return added_share(every_second, never, {GRADMILL_LETTERS, "12", "75", "24", "0.0001"}, 15);
+  return added_share(every_second, never, {letters_directory(), "12", "75", "24", "0.0001"}, 15);
 }
 
 int run(const std::vector<std::string>& keys) {

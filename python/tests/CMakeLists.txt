@@ -28,25 +28,23 @@ foreach(file IN LISTS files)
     gradmill_pytest(${name} 900 -m "not slow" "${file}")
   endif()
 endforeach()
-gradmill_pytest(slow 1800 -m slow ${files})  # tests/suites/slow.txt selects it.
+gradmill_pytest(slow 1800 -m slow ${files})
+# python.test_mlp covers the same estimators in the standard suite.
+gradmill_suite(integrations slow NEEDS peers TESTS python.slow python.test_mlp_upstream)
 
 gradmill_pytest(test_real_models 2400 python/tests/test_real_models.py)
-gradmill_suite(real-models TESTS python.test_real_models)
+gradmill_suite(integrations real-models NEEDS peers TESTS python.test_real_models)
 
 gradmill_pytest(finetune 2400 python/tests/finetune/jobs.py)
-gradmill_suite(finetune TESTS python.finetune)
+gradmill_suite(integrations finetune NEEDS debian/dataset-fashion-mnist peers TESTS python.finetune)
 
 gradmill_pytest(spark_ray 1200 python/tests/spark_ray/guide.py)
-gradmill_suite(spark-ray TESTS python.spark_ray)
+gradmill_suite(integrations spark-ray NEEDS debian/default-jre-headless spark-ray TESTS python.spark_ray)
 
 add_test(NAME python.heic COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/heic.sh")
-gradmill_suite(extras TESTS python.heic)
-
-add_test(NAME python.lint COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/lint.sh" --no-types)
-add_test(NAME python.types COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/lint.sh")
-gradmill_suite(lint TESTS python.types)
+gradmill_suite(integrations extras TESTS python.heic)
 
 add_test(NAME python.extras WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}"
          COMMAND python/tests/wheel/with_wheel.sh "${PROJECT_BINARY_DIR}" "${python}" -B -m pytest python/tests/wheel/extras.py)
 set_tests_properties(python.extras PROPERTIES TIMEOUT 2400)
-gradmill_suite(extras TESTS python.extras)
+gradmill_suite(integrations extras TESTS python.extras)

@@ -1,4 +1,4 @@
-"""The errors of fine-tuning that need no PyTorch. The suite finetune covers the rest."""
+"""The errors of fine-tuning that need no PyTorch. The suite integrations covers the rest."""
 
 import shutil
 

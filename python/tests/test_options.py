@@ -56,7 +56,7 @@ CASES = {
 }
 # The order of the columns seeds the order of the rows, and an estimator appends these to X.
 MOVED = {"label", "sample_weight"}
-# The suite `finetune` tests them.
+# The suite `integrations` tests them.
 IMAGE_ONLY = {"fine_tune", "architecture", "image_size", "augmentation", "shards"}
 # Its result depends on timing.
 PLANNED = {"budget"}

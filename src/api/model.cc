@@ -8,6 +8,7 @@
 #include <fmt/core.h>
 
 #include "api/api_access.h"
+#include "api/composition.h"
 #include "api/local/url_input.h"
 #include "base/error.h"
 #include "base/processors.h"
@@ -176,6 +177,7 @@ Model pipeline::ApiAccess::make_model(formats::ModelFile file, const std::string
 }
 
 Model pipeline::ApiAccess::make_model(const SharedBytes& bytes, const std::string& name) {
+  register_engine();
   return make_model(formats::decode_model(bytes, name), name);
 }
 
@@ -208,6 +210,7 @@ void pipeline::set_targets(table::Table& table,
 Model::Model(std::shared_ptr<const Impl> impl) : impl_(std::move(impl)) {}
 
 Model Model::load(const std::string& path) {
+  pipeline::register_engine();
   return pipeline::ApiAccess::make_model(
       exchange::read_model_file(pipeline::LocalInput(path).path()),
       pipeline::is_url(path) ? pipeline::url_label(path) : path);

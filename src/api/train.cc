@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "api/api_access.h"
+#include "api/composition.h"
 #include "api/local/local_training.h"
 #include "api/local/own_buckets.h"
 #include "api/training_files.h"
@@ -16,6 +17,7 @@ namespace {
 TrainResult train_in_process(pipeline::TrainingInput input,
                              const TrainOptions& options,
                              const RunOptions& run) {
+  pipeline::register_engine();
   pipeline::LocalOptions local;
   local.threads = pipeline::thread_count(run);
   local.stop = run.stop;

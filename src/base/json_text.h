@@ -1,7 +1,7 @@
 // Parses JSON text.
 //
 // Use these functions instead of nlohmann::json::parse(). That template adds seconds to every
-// translation unit that calls it, so only json_text.cc does; tests/layering.sh checks this.
+// translation unit that calls it, so only json_text.cc does; the layering test checks this.
 #pragma once
 
 #include <string_view>

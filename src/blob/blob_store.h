@@ -85,4 +85,10 @@ class CorruptBlob final : public Error {
 /// denied.
 [[nodiscard]] std::unique_ptr<BlobStore> open_blob_store(const std::string& location);
 
+using StoreOpener = std::unique_ptr<BlobStore> (*)(const std::string& location);
+
+/// Lets open_blob_store() open the locations that start with `scheme`, such as "s3://". An empty
+/// scheme stands for paths. Thread-safe and idempotent.
+void register_blob_store(std::string_view scheme, StoreOpener open);
+
 }  // namespace gradmill::blob

@@ -230,4 +230,6 @@ std::unique_ptr<BlobStore> open_directory_store(const std::string& path) {
   return std::make_unique<DirectoryStore>(std::move(root));
 }
 
+void register_directory_store() { register_blob_store("", open_directory_store); }
+
 }  // namespace gradmill::blob

@@ -20,4 +20,7 @@ inline constexpr std::chrono::hours kAbandonedAfter{1};
 /// if the directory cannot be created or is not writable.
 [[nodiscard]] std::unique_ptr<BlobStore> open_directory_store(const std::string& path);
 
+/// Lets open_blob_store() open paths. Thread-safe and idempotent.
+void register_directory_store();
+
 }  // namespace gradmill::blob

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/buckets.h"
 #include "base/concurrently.h"
 #include "blob/s3_client.h"
 #include "blob/validation.h"
@@ -89,6 +90,12 @@ std::unique_ptr<BlobStore> open_s3_store(S3Config config) {
     throw Error(error.code() == ErrorCode::kFailed ? ErrorCode::kInvalidInput : error.code(),
                 error.log_message());
   }
+}
+
+void register_s3_store() {
+  register_blob_store(kS3Scheme, [](const std::string& url) {
+    return open_s3_store(make_s3_config(url, std::getenv));
+  });
 }
 
 }  // namespace gradmill::blob

@@ -15,4 +15,7 @@ namespace gradmill::blob {
 /// missing or cannot be listed, and Error(kUnavailable) if the service is unreachable.
 [[nodiscard]] std::unique_ptr<BlobStore> open_s3_store(S3Config config);
 
+/// Lets open_blob_store() open s3:// URLs. Thread-safe and idempotent.
+void register_s3_store();
+
 }  // namespace gradmill::blob

@@ -17,6 +17,7 @@
 
 #include <sys/ioctl.h>
 
+#include "api/composition.h"
 #include "base/error.h"
 #include "base/plain_text.h"
 #include "base/program/completion.h"
@@ -152,6 +153,7 @@ int run_program(const std::vector<std::string>& words, InvokedAs invoked_as) {
 }  // namespace
 
 int run_client(int argc, char** argv) {
+  pipeline::register_engine();
   // `gradmill` is a symbolic link to `client`.
   const InvokedAs invoked_as = argc > 0 && std::filesystem::path(argv[0]).filename() == "gradmill"
                                    ? InvokedAs::kGradmill

@@ -20,8 +20,12 @@
 #include "compute_node/command_line/command_line.h"
 #include "compute_node/membership/joiner.h"
 #include "compute_node/worker/worker.h"
+#include "job/execution/kinds.h"
 #include "ml/ensemble/learner.h"
 #include "ml/kernel/kernels.h"
+#include "ml/learners/cnn/cnn_learner.h"
+#include "ml/learners/mlp/mlp_learner.h"
+#include "ml/learners/trees/tree_learner.h"
 #include "model/pretrained/runtime.h"
 #include "net/faults/fault_injector.h"
 #include "net/rpc/server.h"
@@ -201,6 +205,14 @@ int serve(ServeRequest& request) {
   return exit_code;
 }
 
+void register_parts() {
+  ml::register_mlp_learner();
+  ml::register_tree_learner();
+  ml::register_cnn_learner();
+  job::register_training_stages();
+  pipeline::register_data_stages();
+}
+
 int parse_and_serve(const std::vector<std::string>& words) {
   std::optional<ServeRequest> request = parse_command_line(words);
   if (!request) {
@@ -217,13 +229,13 @@ int parse_and_serve(const std::vector<std::string>& words) {
   if (::isatty(STDERR_FILENO) != 0) {
     request->options.log_decision = log_event;
   }
-  pipeline::register_data_stages();
   return serve(*request);
 }
 
 }  // namespace
 
 int run_compute_node(int argc, char** argv) {
+  register_parts();
   return program::run_program("compute_node",
                               [&] { return parse_and_serve({argv + 1, argv + argc}); });
 }

@@ -15,7 +15,9 @@
 #include "base/processors.h"
 #include "base/program/exit_code.h"
 #include "base/program/process.h"
+#include "blob/directory_store.h"
 #include "blob/s3_buckets.h"
+#include "blob/s3_store.h"
 #include "coordinator/adapter/coordinator_handler.h"
 #include "coordinator/adapter/thrift_node_link.h"
 #include "coordinator/api/routes/site.h"
@@ -33,10 +35,16 @@
 #include "coordinator/serving/registered_models.h"
 #include "coordinator/serving/remote_predictor.h"
 #include "coordinator/store/store.h"
+#include "job/execution/kinds.h"
 #include "ml/kernel/kernels.h"
+#include "ml/learners/cnn/cnn_learner.h"
+#include "ml/learners/mlp/mlp_learner.h"
+#include "ml/learners/trees/tree_learner.h"
+#include "model/onnx/onnx_file.h"
 #include "net/faults/fault_injector.h"
 #include "net/rpc/listener.h"
 #include "net/rpc/server.h"
+#include "pipeline/preparer.h"
 
 namespace gradmill::coordinator {
 namespace {
@@ -442,9 +450,21 @@ int serve(const std::vector<std::string>& words) {
   return program::kSucceeded;
 }
 
+void register_parts() {
+  ml::register_mlp_learner();
+  ml::register_tree_learner();
+  ml::register_cnn_learner();
+  job::register_training_stages();
+  pipeline::register_data_stages();
+  exchange::register_onnx_format();
+  blob::register_directory_store();
+  blob::register_s3_store();
+}
+
 }  // namespace
 
 int run_coordinator(int argc, char** argv) {
+  register_parts();
   const std::vector<std::string> words(argv + 1, argv + argc);
   if (is_backup_command(words)) {
     return program::run_program("gradmill", [&] { return run_backup_command(words); });

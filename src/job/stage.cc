@@ -6,9 +6,6 @@
 #include <utility>
 
 #include "base/error.h"
-#include "job/ensemble/round_merge.h"
-#include "job/ensemble/validation_task.h"
-#include "job/rounds/sum_task.h"
 #include "job/task_output.h"
 
 namespace gradmill::job {
@@ -16,11 +13,7 @@ namespace {
 
 struct StageRegistry {
   std::mutex mutex;
-  /// Starts with the stages of this layer.
-  std::map<std::string, Stage> stages = {{kValidationStage, run_validation},
-                                         {kSelectionStage, run_selection},
-                                         {kMergeStage, run_merge},
-                                         {kSumStage, run_sum}};
+  std::map<std::string, Stage> stages;
 };
 
 StageRegistry& stage_registry() {

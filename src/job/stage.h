@@ -29,7 +29,7 @@ inline constexpr std::uint64_t kStageOutputBytesMax = std::uint64_t{4} << 30U;
 /// blames any other exception on the node, so a stage reports bad data in its output.
 using Stage = std::string (*)(const StageInput& input);
 
-/// Makes a stage of a higher layer available in this process. Thread-safe and idempotent.
+/// Makes a stage available in this process. Thread-safe and idempotent.
 void register_stage(const std::string& name, Stage stage);
 
 /// Returns the names of the stages that this process can run, in ascending order. Thread-safe.

@@ -117,7 +117,6 @@ class DataPreparer final : public job::Preparer {
 std::shared_ptr<job::Preparer> make_preparer(EmbeddingCacheOptions cache,
                                              BlobSink store,
                                              std::shared_ptr<Buckets> buckets) {
-  register_data_stages();
   return std::make_shared<DataPreparer>(std::move(cache), std::move(store), std::move(buckets));
 }
 

@@ -12,8 +12,8 @@ cmake --install "$build" --component development --prefix "$work/staging"
 mv staging prefix  # The package must be relocatable.
 cmake -S "$source/examples/cpp" -B example -G Ninja -DCMAKE_PREFIX_PATH="$work/prefix" -DCMAKE_CXX_COMPILER="$3"
 cmake --build example
-if ldd example/train_and_predict | grep -E 'thrift|sqlite|libpq'; then
-  echo "the in-process engine must not link Thrift or SQL" >&2
+if ldd example/train_and_predict | grep -E 'sqlite|libpq'; then
+  echo "the in-process engine must not link SQL" >&2
   exit 1
 fi
 

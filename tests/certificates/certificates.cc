@@ -4,7 +4,17 @@
 
 #include <stdexcept>
 
+#include "support/paths.h"
+
 namespace gradmill::test {
+
+namespace {
+
+std::string make_certs(const std::filesystem::path& directory) {
+  return "'" + source_path("scripts/make-certs") + "' " + directory.string();
+}
+
+}  // namespace
 
 void run_shell(const std::string& line) {
   if (::system(("{ " + line + "; } >/dev/null 2>&1").c_str()) != 0) {
@@ -18,7 +28,7 @@ Certificates::Certificates() {
     throw std::runtime_error("mkdtemp");
   }
   directory_ = name;
-  run_shell(GRADMILL_MAKE_CERTS " " + directory_.string());
+  run_shell(make_certs(directory_));
 }
 
 Certificates::~Certificates() { std::filesystem::remove_all(directory_); }
@@ -32,11 +42,11 @@ std::string Certificates::path(const std::string& file) const {
 }
 
 void Certificates::add_user(const std::string& name) const {
-  run_shell(GRADMILL_MAKE_CERTS " " + directory_.string() + " --name " + name);
+  run_shell(make_certs(directory_) + " --name " + name);
 }
 
 void Certificates::add_server(const std::string& name, const std::string& host) const {
-  run_shell(GRADMILL_MAKE_CERTS " " + directory_.string() + " --name " + name + " --host " + host);
+  run_shell(make_certs(directory_) + " --name " + name + " --host " + host);
 }
 
 void Certificates::sign_again(const std::string& name,

@@ -14,11 +14,12 @@ add_test(NAME ${configuration}.chaos.unit COMMAND chaos_unit_test --gtest_brief=
 set_tests_properties(${configuration}.chaos.unit PROPERTIES TIMEOUT 300)
 
 add_executable(gradmill_chaos main.cc)
-target_link_libraries(gradmill_chaos PRIVATE gradmill_chaos_core gradmill_options gradmill_warnings)
+target_link_libraries(gradmill_chaos PRIVATE gradmill_chaos_core gradmill_test_composition gradmill_options gradmill_warnings)
 
 # This seed covers every fault in the shortest time.
 add_test(NAME ${configuration}.chaos.short COMMAND gradmill_chaos --minutes 0.4 --seed 925)
 set_tests_properties(${configuration}.chaos.short PROPERTIES PROCESSORS 2 COST 100 TIMEOUT 600)
 
-gradmill_suite(chaos TESTS ${configuration}.chaos.unit ${configuration}.chaos.short
+gradmill_suite(faults chaos NEEDS debian/iproute2
+               TESTS ${configuration}.chaos.unit ${configuration}.chaos.short
                TARGETS gradmill_chaos_core chaos_unit_test gradmill_chaos)

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/program/exit_code.h"
+#include "support/paths.h"
 #include "system/backbone.h"
 #include "system/cluster.h"
 #include "system/process.h"
@@ -21,14 +22,14 @@ constexpr milliseconds kPollInterval{200};
 constexpr milliseconds kPause{200};
 /// A client that is silent for this long is replaced.
 constexpr seconds kPatience{120};
-constexpr const char* kLocalTable = GRADMILL_LETTERS "/train_letters1.txt";
+const std::string kLocalTable = source_path("data/letters/train_letters1.txt");
 /// A job on this copy reads and plans on the coordinator.
 constexpr const char* kStoredTable = "store:letters.txt";
 
 std::vector<std::string> client_args(const JobKind& kind,
                                      std::uint16_t port,
                                      const std::string& id) {
-  std::vector<std::string> words = {"127.0.0.1", std::to_string(port), GRADMILL_LETTERS};
+  std::vector<std::string> words = {"127.0.0.1", std::to_string(port), letters_directory()};
   if (!kind.table.empty()) {
     words = {"job",
              "submit",
@@ -63,7 +64,7 @@ std::vector<JobKind> job_kinds(const system_test::ScratchDirectory& directory) {
        8000},
       {"ensemble", {"--members", "4", "--hidden", "16,16"}, "", kStoredTable},
       {"trees", {"--learners", "mlp,trees", "--members", "3", "--hidden", "16"}, "", kStoredTable},
-      {"search", {"--search", "4", "--members", "2", "--hidden", "16,16"}, "", kLocalTable},
+      {"search", {"--search", "4", "--members", "2", "--hidden", "16,16"}, "", kLocalTable.c_str()},
       {"sgd", {"12", "2", "48", "0.01", "--optimizer", "sgd", "--standardize"}, ""},
       {"adam", {"8", "1", "64,32", "0.002", "--optimizer", "adam", "--standardize"}, ""},
       {"server-momentum",

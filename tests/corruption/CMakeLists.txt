@@ -1,3 +1,3 @@
 gradmill_test(corruption_sweep_test system
   SOURCES corrupting_executor.cc sweep_test.cc
-  LINK gradmill_coordinator gradmill_node gradmill_system)
+  LINK gradmill_coordinator gradmill_compute_node gradmill_system)

@@ -18,6 +18,7 @@
 #include "pipeline/submission.h"
 #include "pipeline/vision/image_decoding.h"
 #include "pipeline/workflow/partitioned_prediction.h"
+#include "support/paths.h"
 #include "system/backbone.h"
 
 namespace gradmill::corruption_test {
@@ -213,12 +214,12 @@ std::set<std::string> everything_to_cover() {
 
 TEST(CorruptionSweep, NoKindChangesTheResultOfAnyOperationOrStage) {
   spdlog::set_level(spdlog::level::off);
-  const program::ScopedVariable python("GRADMILL_PYTHON", GRADMILL_BIN "/gradmill-python");
+  const program::ScopedVariable python("GRADMILL_PYTHON",
+                                       build_path("bin/gradmill-python").c_str());
   const system_test::ScratchDirectory data;
   system_test::write_tiny_backbone(data);
   data.write("training.csv", orders(80));
   data.write("validation.csv", orders(10'000));
-  pipeline::register_data_stages();
 
   std::set<std::string> uncovered = everything_to_cover();
   for (const bool is_direct : {false, true}) {

@@ -1,4 +1,4 @@
-"""Cross-compiles the tests of kernels and trees for arm64 and runs them under QEMU. They expect the checksums of x86-64."""
+"""Cross-compiles the tests of the kernels for arm64 and runs them under QEMU. They expect the checksums of x86-64."""
 
 import subprocess
 from pathlib import Path
@@ -10,20 +10,20 @@ from servers.process import run
 
 
 def unpack_libraries(target):
-    """Downloads Debian's arm64 libraries, without changing the state of this machine's apt."""
+    """Downloads Debian's utf8proc for arm64, without changing the state of this machine's apt."""
     lists = target.parent / "lists"
     (lists / "partial").mkdir(parents=True)
     settings = ["APT::Architecture=arm64", "APT::Architectures=arm64", f"Dir::State::Lists={lists}",
                 "Dir::State::status=/dev/null", f"Dir::Cache={target.parent}"]
     apt = ["apt-get", *(f"--option={setting}" for setting in settings)]
     run([*apt, "update"])
-    run([*apt, "download", "libxgboost0", "libdmlc0", "libutf8proc-dev"], cwd=target.parent)
+    run([*apt, "download", "libutf8proc-dev"], cwd=target.parent)
     for package in target.parent.glob("*.deb"):
         run(["dpkg-deb", "--extract", package, target])
 
 
 @pytest.mark.timeout(1800)
-def test_kernels_and_trees_give_the_results_of_x86():
+def test_kernels_give_the_results_of_x86():
     build = CACHE / "arm64"
     libraries = cached("arm64-libraries", [], unpack_libraries) / "usr/lib/aarch64-linux-gnu"
     run([ROOT / "scripts/support/fetch-conda", "gcc-arm64", "gxx_impl_linux-aarch64", "sysroot_linux-aarch64=2.34"], timeout=900)
@@ -34,5 +34,5 @@ def test_kernels_and_trees_give_the_results_of_x86():
     runtime = Path(run([compiler / "bin/aarch64-conda-linux-gnu-g++", "-print-file-name=libstdc++.so.6"]).strip()).parent
     # The Cortex-A72 implements only the base architecture, Armv8.0-A.
     emulator = ["qemu-aarch64", "-cpu", "cortex-a72", "-L", "/usr/aarch64-linux-gnu", "-E",
-                f"LD_LIBRARY_PATH={libraries}:{runtime}"]
+                f"LD_LIBRARY_PATH={runtime}"]
     subprocess.run([*emulator, build / "kernel_test"], check=True)

@@ -10,7 +10,7 @@ from servers.process import ROOT, run
 
 CACHE = ROOT / "build/deploy"
 IMAGE = "localhost/gradmill:test"
-RELEASE = platform.freedesktop_os_release()["VERSION_CODENAME"]  # The programs link its libraries.
+RELEASE = platform.freedesktop_os_release()["VERSION_CODENAME"]
 BUILD_SECONDS = 1200
 
 

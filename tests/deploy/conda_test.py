@@ -1,10 +1,9 @@
 """The conda-forge toolchain, for an ordinary user of a minimal Debian 11 system that has pip but no compiler.
 
-The first three tests share one build, and must run in order. To keep the system, set GRADMILL_CONDA_TREE to a new path.
+The first four tests share one build, and must run in order. To keep the system, set GRADMILL_CONDA_TREE to a new path.
 """
 
 import os
-import re
 import shutil
 import signal
 import subprocess
@@ -16,6 +15,7 @@ from other_system import QUICKSTART_OUTPUT, USER, check_inside, minimal_system
 from servers.process import run, wait_until
 
 pytestmark = pytest.mark.timeout(3600)
+CACHE = ".cache/gradmill-build"
 
 
 @pytest.fixture(scope="module")
@@ -26,7 +26,8 @@ def system():
 
 
 def files_outside_the_checkout(tree):
-    return run(["find", tree, "-path", tree / "gradmill", "-prune", "-o", "-uid", str(USER), "!", "-type", "d", "-printf", "/%P\n"]).split()
+    own = ["-path", tree / "gradmill", "-prune", "-o", "-path", tree / "home/ada" / CACHE, "-prune", "-o"]
+    return run(["find", tree, *own, "-uid", str(USER), "!", "-type", "d", "-printf", "/%P\n"]).split()
 
 
 def test_quickstart(system):
@@ -51,6 +52,13 @@ def test_install_brings_its_own_python(system):
     shutil.rmtree(system / "gradmill/.venv")
 
 
+def test_pip_installs_from_a_git_url(system):
+    commands = """. build/toolchain.sh && git init -q && git add . && git -c user.name=ada -c user.email=ada@localhost commit -qm all
+                  python3 -m venv /tmp/venv && cd /tmp && PATH=/tmp/venv/bin:$PATH && pip install git+file:///gradmill
+                  gradmill samples && gradmill train data/penguins/penguins.csv && python -c 'import gradmill._core'"""
+    check_inside(system, "bash", "-ec", commands, user=USER)
+
+
 class Checkout:
     """The scripts, with a toolchain that consists of one small package."""
 
@@ -60,8 +68,10 @@ class Checkout:
         shutil.copytree(ROOT / "scripts", directory / "scripts")
         shutil.copy(ROOT / ".python-version", directory)
         (directory / "environment.yml").write_text("dependencies:\n  - jq=1.8.2\n")
-        self.environment = os.environ | {"GRADMILL_TOOLCHAIN": "conda", "HOME": str(self.home)}
-        self.environment.pop("XDG_CONFIG_HOME", None)
+        self.environment = os.environ | {"HOME": str(self.home)}
+        for name in ("GRADMILL_BUILD_CACHE", "XDG_CACHE_HOME", "XDG_CONFIG_HOME"):
+            self.environment.pop(name, None)
+        self.cache = self.home / CACHE
 
     def start(self, *prefix):
         return subprocess.Popen([*prefix, "scripts/support/install-toolchain"], cwd=self.directory, env=self.environment,
@@ -82,8 +92,8 @@ class Checkout:
         errors = process.communicate()[1]
         assert process.returncode == 0, errors
         script = ". build/toolchain.sh && type -P jq && jq --version"
-        assert run(["bash", "-c", script], cwd=self.directory).split() == [f"{self.directory}/build/conda/bin/jq", "jq-1.8.2"]
-        assert list(self.home.rglob("*")) == []
+        assert run(["bash", "-c", script], cwd=self.directory).split() == [str((self.directory / "build/conda").resolve() / "bin/jq"), "jq-1.8.2"]
+        assert [path for path in self.home.rglob("*") if path.is_file() and not path.is_relative_to(self.cache)] == []
         assert any(self.directory.glob("build/conda/conda-meta/jq-*.licenses/*"))
         return errors
 
@@ -108,8 +118,7 @@ def test_without_a_network(checkout):
 
 
 def test_a_full_disk(checkout):
-    (checkout.directory / "build").mkdir()
-    script = 'mount -t tmpfs -o size=2m tmpfs build && ! "$0" && mount -o remount,size=2g build && "$0" && build/conda/bin/jq -n 1'
+    script = 'mount -t tmpfs -o size=2m tmpfs ~ && ! "$0" && mount -o remount,size=2g ~ && "$0" && build/conda/bin/jq -n 1'
     process = checkout.start("unshare", "--mount", "sh", "-c", script)
     assert process.communicate()[1].count("the disk is full") == 1
     assert process.returncode == 0
@@ -118,7 +127,7 @@ def test_a_full_disk(checkout):
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGKILL])
 def test_an_interruption(checkout, number):
     with checkout.start("env", "--default-signal") as process:
-        wait_until(lambda: any(checkout.directory.glob("build/conda.partial/packages/*")), "the download", 120)
+        wait_until(lambda: any(checkout.cache.glob("*.partial/packages/*")), "the download", 120)
         os.killpg(process.pid, number)
     assert process.returncode != 0
     checkout.install()
@@ -127,7 +136,7 @@ def test_an_interruption(checkout, number):
 def test_concurrent_first_runs(tmp_path):
     checkout = Checkout(tmp_path / "gradmill")
     with checkout.start() as first:
-        wait_until(lambda: any(checkout.directory.glob("build/conda.partial/packages/*")), "the download", 120)
+        wait_until(lambda: any(checkout.cache.glob("*.partial/packages/*")), "the download", 120)
         checkout.install()
         errors = first.communicate()[1]
     assert first.returncode == 0, errors
@@ -153,66 +162,38 @@ def test_pip_settings_and_the_download_of_micromamba(checkout, variable):
 
 def test_pip_settings_and_a_virtual_environment(tmp_path):
     checkout = Checkout(tmp_path / "gradmill")
-    checkout.environment |= {"GRADMILL_TOOLCHAIN": "debian", "PIP_USER": "1"}
+    checkout.environment |= {"PIP_USER": "1"}
+    (checkout.directory / "environment.yml").write_text("dependencies:\n  - python=3.14\n")
     (checkout.directory / "scripts/support/build-requirements.txt").write_text("pathspec\n")
     result = checkout.run("scripts/support/install-python-packages", "--tools")
     assert result.returncode == 0, result.stderr
 
 
-WITHOUT_ROOT = ("unshare", f"--map-user={USER}", f"--map-group={USER}")
+@pytest.mark.parametrize("name", ["a b", "a,b", "a[b", "a]b", "a:b"])
+def test_a_cache_whose_path_has_punctuation(tmp_path, name):
+    checkout = Checkout(tmp_path / "gradmill")
+    checkout.environment["XDG_CACHE_HOME"] = str(tmp_path / name)
+    assert "set GRADMILL_BUILD_CACHE to a path without" in checkout.error()
+    checkout.environment["GRADMILL_BUILD_CACHE"] = str(checkout.cache)
+    checkout.install()
 
 
-@pytest.fixture
-def debian_checkout(tmp_path):
-    """A checkout with a Debian build and a user's virtual environment, on a machine that lacks only libgtest-dev."""
-    made = Checkout(tmp_path / "gradmill")
-    shutil.copytree(ROOT / "tests/suites", made.directory / "tests/suites")
-    query = tmp_path / "dpkg-query"
-    query.write_text('#!/bin/sh\ncase "$*" in *libgtest-dev*) echo not-installed ;; *) echo installed ;; esac\n')
-    query.chmod(0o755)
-    made.environment |= {"GRADMILL_TOOLCHAIN": "", "PATH": f"{tmp_path}:{os.environ['PATH']}"}
-    assert made.run(*WITHOUT_ROOT, "scripts/support/install-toolchain").returncode == 0
-    for name in ("release/CMakeCache.txt", "venv/pyvenv.cfg", "mine/pyvenv.cfg"):
-        path = made.directory / "build" / name
-        path.parent.mkdir()
-        path.touch()
-    return made
+def test_checkouts_share_the_cache_and_survive_its_removal(tmp_path):
+    first, second = Checkout(tmp_path / "first"), Checkout(tmp_path / "my code")
+    assert "installing" in first.install()
+    assert second.install() == ""
+    shutil.rmtree(first.cache)
+    assert "installing" in second.install()
 
 
-def test_a_missing_package_keeps_the_debian_build(debian_checkout):
-    result = debian_checkout.run(*WITHOUT_ROOT, "scripts/support/install-toolchain", "libgtest-dev")
-    assert result.returncode == 1
-    assert "apt-get install --no-install-recommends libgtest-dev\n" in result.stderr
-    assert "--toolchain conda" in result.stderr
-    assert (debian_checkout.directory / "build/release").exists()
-
-
-def test_a_debian_suite_stays_on_debian(debian_checkout):
-    shutil.rmtree(debian_checkout.directory / "build/release")
-    assert "Ask an administrator" in debian_checkout.run(*WITHOUT_ROOT, "scripts/test", "--suite", "asan").stderr
-    assert not (debian_checkout.directory / "build/conda").exists()
-
-
-def test_the_standard_suite_reports_a_change_of_toolchain(debian_checkout):
-    errors = debian_checkout.run(*WITHOUT_ROOT, "scripts/test").stderr  # It fails later, because there are no sources.
-    assert "to conda, because installing libgtest-dev needs root; removing build/release build/venv\n" in errors
-    assert not (debian_checkout.directory / "build/release").exists()
-    assert (debian_checkout.directory / "build/mine").exists()
-
-
-@pytest.mark.parametrize("name", ["a,b", "a[b", "a]b", "a:b"])
-def test_a_path_with_punctuation(tmp_path, name):
-    assert "move the checkout to a path without" in Checkout(tmp_path / name).error()
-
-
-def test_a_path_with_spaces_and_a_moved_checkout(tmp_path):
-    checkout = Checkout(tmp_path / "my code")
-    assert re.search("move the checkout to a path without spaces", checkout.error())
-    checkout.directory = checkout.directory.rename(tmp_path / "first")
+def test_a_moved_checkout(tmp_path):
+    checkout = Checkout(tmp_path / "first")
     checkout.install()
     (checkout.directory / "build/notes.txt").write_text("mine")
+    (checkout.directory / "build/release").mkdir()
+    (checkout.directory / "build/release/CMakeCache.txt").touch()
     checkout.directory = checkout.directory.rename(tmp_path / "second")
-    assert "was moved" in checkout.install()
+    assert "was moved; removing build/release\n" in checkout.install()
     assert (checkout.directory / "build/notes.txt").exists()
     assert checkout.install() == ""
 

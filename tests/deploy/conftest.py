@@ -1,4 +1,4 @@
-"""Fixtures of the deployment tests, which the `deploy-*` suites of scripts/test run as root.
+"""Fixtures of the deployment tests, which the suite `deploy` of scripts/test runs as root.
 
 GRADMILL_BUILD names the build tree (default: build/release). The artifacts are cached in build/deploy. Each fixture
 is a path that its variable can override, for example to test a released package.

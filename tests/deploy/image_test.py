@@ -47,7 +47,7 @@ def test_pretrained_variant_runs_a_model_and_reads_parquet_and_xlsx(buildah, deb
     (tmp_path / "pins.txt").write_text(run([sys.executable, "-m", "pip", "freeze"]))
     run([sys.executable, "-m", "pip", "download", "--constraint=pins.txt", "--dest=wheels", *needed], cwd=tmp_path)
     run([ROOT / "scripts/support/fetch-conda", "python-image", "python=3.14"], timeout=600)
-    buildah.import_base(ROOT / "build/python-image", "python", "/usr/local")
+    buildah.import_base((ROOT / "build/python-image").resolve(), "python", "/usr/local")
     buildah.build(deb, base_tree, "--target=pretrained", f"--volume={tmp_path}/wheels:/wheels", "--build-arg=PYTHON=localhost/python",
                   "--build-arg=PIP_OPTIONS=--no-index --find-links=/wheels")
     container = buildah("from", IMAGE)

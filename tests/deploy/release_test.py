@@ -38,10 +38,10 @@ def test_the_development_container_has_what_its_first_command_needs(tmp_path, ba
     buildah = Buildah(tmp_path)
     buildah.import_base(base_tree)
     buildah("build", "--pull-never", "--build-arg=BASE=localhost/base", "--tag=localhost/development", f"--file={file}", context)
-    check = "cp -r /source/scripts . && scripts/support/install-toolchain && sudo true && id -un && cat build/toolchain.sh"
+    check = "cp -r /source/scripts /source/environment.yml . && scripts/support/install-toolchain && sudo true && id -un && cat build/toolchain.sh"
     # The container downloads the compiler, and needs this machine's proxy and certificate authorities for that.
     network = ["--volume=/etc/ssl/certs/ca-certificates.crt:/etc/ssl/certs/ca-certificates.crt:ro",
                *(f"--env={name}={value}" for name, value in os.environ.items() if INHERITED.fullmatch(name))]
     output = buildah("run", *network, f"--volume={ROOT}:/source:ro", "--workingdir=/home/developer",
                      buildah("from", "localhost/development"), "sh", "-c", check)
-    assert output.startswith(f"{settings['containerUser']}\n# debian ")
+    assert output.startswith(f"{settings['containerUser']}\n# For /home/developer")

@@ -65,7 +65,7 @@ def test_follows_the_manylinux_policy_and_renders_on_pypi(wheel):
 def test_no_library_looks_for_files_in_the_build_directory(wheel):
     with zipfile.ZipFile(wheel) as archive:
         libraries = [name for name in archive.namelist() if name.startswith("gradmill.libs/lib")]
-        assert libraries and [name for name in libraries if b"/build/conda/" in archive.read(name)] == []
+        assert libraries and [name for name in libraries if bytes((ROOT / "build/conda").resolve()) in archive.read(name)] == []
 
 
 @pytest.mark.parametrize("installer", [

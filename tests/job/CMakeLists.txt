@@ -1,4 +1,4 @@
-gradmill_test(job_test unit
-  SOURCES custom_kind_test.cc item_job_test.cc
-          prediction_kind_test.cc progress_test.cc task_test.cc training_kinds_test.cc
-  LINK gradmill_coordinator)
+gradmill_library_test(
+  SOURCES custom_kind_test.cc item_job_test.cc prediction_kind_test.cc progress_test.cc task_test.cc
+          training_kinds_test.cc
+  LINK gradmill_coordinator_scheduler)

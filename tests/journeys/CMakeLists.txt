@@ -35,4 +35,7 @@ set_tests_properties(journeys.browser journeys.page.README journeys.page.pretrai
                      PROPERTIES COST 100)
 add_test(NAME journeys.empty_cache COMMAND sh -c "rm -rf \"$0\" && mkdir \"$0\"" "${cache}")
 set_tests_properties(journeys.empty_cache PROPERTIES FIXTURES_SETUP journeys_cache)
-gradmill_suite(journeys TESTS ${journeys} journeys.empty_cache)
+gradmill_suite(journeys journeys
+               NEEDS root debian/chromium debian/dataset-fashion-mnist debian/fonts-inter debian/iproute2 debian/slirp4netns
+                     installation promtool seaweedfs
+               TESTS ${journeys} journeys.empty_cache)

@@ -1,31 +1,21 @@
-set(sanitizer_environment "LSAN_OPTIONS=print_suppressions=0:suppressions=${CMAKE_CURRENT_SOURCE_DIR}/lsan_suppressions.txt")
-
 # Multi-threaded tests, which also run under ThreadSanitizer.
 gradmill_test(ml_threads_test unit
   SOURCES batch_kernel_test.cc block_kernel_test.cc flush_subnormals_test.cc parallel_test.cc sparse_tiles_test.cc
-    learners/trees/trees_test.cc
-  LINK gradmill_ml gradmill_openmp ${GRADMILL_XGBOOST})
+  LINK gradmill_ml gradmill_openmp)
 set_target_properties(ml_threads_test PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)  # They lack OpenMP.
 if(only_threads)
   return()
 endif()
 
-gradmill_test(ml_fit_test unit
-  SOURCES learners/mlp/compact_test.cc crosses_test.cc ensemble/ensemble_test.cc network/known_checksums_test.cc ensemble/portfolio_test.cc ensemble/resumable_fit_test.cc
-    class_curves_test.cc roc_auc_test.cc ensemble/ensemble_selection_test.cc learners/cnn/cnn_test.cc
-  LINK gradmill_ml)
-
-gradmill_test(ml_test unit
-  SOURCES course_test.cc divergence_test.cc dropout_test.cc eigen_kernel_test.cc exact_math_test.cc
-    finite_difference_test.cc golden_losses_test.cc gradient_reference_test.cc contention_backoff_test.cc hyperparameters_test.cc
-    initial_parameters_test.cc kernel_sets_test.cc lane_math_test.cc lanes_test.cc
-    optimizer_reference_test.cc learners/mlp/predictor_test.cc rounds_test.cc row_order_test.cc sample_blocks_test.cc
-    sample_rows_test.cc sample_tiles_test.cc samples_test.cc schedule_test.cc squared_error_test.cc server_optimizer_test.cc
-    softmax_limits_test.cc standardization_test.cc tile_loops_test.cc topology_test.cc
-    train_batches_test.cc train_shard_test.cc trainer_test.cc unit_tiles_test.cc
-  LINK gradmill_ml gradmill_model)
-target_compile_definitions(ml_test PRIVATE GRADMILL_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
-target_compile_definitions(ml_fit_test PRIVATE GRADMILL_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
+gradmill_library_test(
+  SOURCES class_curves_test.cc contention_backoff_test.cc course_test.cc crosses_test.cc divergence_test.cc
+          dropout_test.cc eigen_kernel_test.cc exact_math_test.cc finite_difference_test.cc golden_losses_test.cc
+          gradient_reference_test.cc hyperparameters_test.cc initial_parameters_test.cc kernel_sets_test.cc
+          lane_math_test.cc lanes_test.cc optimizer_reference_test.cc roc_auc_test.cc rounds_test.cc row_order_test.cc
+          sample_blocks_test.cc sample_rows_test.cc sample_tiles_test.cc samples_test.cc schedule_test.cc
+          server_optimizer_test.cc softmax_limits_test.cc squared_error_test.cc standardization_test.cc
+          tile_loops_test.cc topology_test.cc train_batches_test.cc train_shard_test.cc trainer_test.cc
+          unit_tiles_test.cc)
 # Some tests instantiate kernel templates directly; use this machine's widest SIMD registers.
 target_compile_options(ml_test PRIVATE -march=native)
 set_target_properties(ml_test PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
@@ -37,8 +27,12 @@ foreach(set baseline avx2 avx512)
   if(TARGET gradmill_kernels_${set})
     set(test "${configuration}.KernelChoice.${set}")
     add_test(NAME "${test}" COMMAND ml_test "--gtest_filter=Kernels.*:GoldenLosses.*:EigenKernelTest*")
-    add_test(NAME "${test}.checksums" COMMAND ml_fit_test "--gtest_filter=*.TrainToAKnownChecksum*")
-    set_tests_properties("${test}" "${test}.checksums" PROPERTIES LABELS unit TIMEOUT 60
+    set(tests ${test})
+    foreach(library IN ITEMS learners_mlp network)
+      add_test(NAME ${test}.checksums.${library} COMMAND ml_${library}_test "--gtest_filter=*.TrainToAKnownChecksum*")
+      list(APPEND tests ${test}.checksums.${library})
+    endforeach()
+    set_tests_properties(${tests} PROPERTIES LABELS unit TIMEOUT 60
       ENVIRONMENT "GRADMILL_KERNEL=${set}" SKIP_REGULAR_EXPRESSION "this machine cannot run '${set}'")
   endif()
 endforeach()

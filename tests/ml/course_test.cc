@@ -15,12 +15,13 @@
 #include "ml/train_shard.h"
 #include "ml/training/evaluator.h"
 #include "ml/training/server_optimizer.h"
+#include "support/paths.h"
 
 namespace gradmill::ml {
 namespace {
 
 Shard letters(const std::string& name) {
-  return ml::read_letters(GRADMILL_SOURCE_DIR "/data/letters/" + name);
+  return ml::read_letters(source_path("data/letters/") + name);
 }
 
 struct Run {

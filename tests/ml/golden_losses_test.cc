@@ -15,6 +15,7 @@
 #include "ml/parameter_bytes.h"
 #include "ml/train_shard.h"
 #include "ml/training/initial_parameters.h"
+#include "support/paths.h"
 
 namespace gradmill::ml {
 namespace {
@@ -48,7 +49,7 @@ std::vector<double> values_of(std::istream& file, const std::string& name) {
 }
 
 std::vector<Golden> read_golden() {
-  std::ifstream file(GRADMILL_SOURCE_DIR "/tests/data/golden_losses.txt");
+  std::ifstream file(source_path("tests/data/golden_losses.txt"));
   std::vector<Golden> cases;
   while (file.peek() != std::ifstream::traits_type::eof()) {
     Golden golden;

@@ -1,7 +1,5 @@
-gradmill_test(model_test unit SOURCES model_test.cc ../api/network_test.cc ../api/public_api_test.cc LINK gradmill_pipeline)
-
-if(NOT GRADMILL_SANITIZE)
-  add_test(NAME ${configuration}.package COMMAND "${PROJECT_SOURCE_DIR}/tests/api/package_test.sh"
-           "${PROJECT_SOURCE_DIR}" "${PROJECT_BINARY_DIR}" "${CMAKE_CXX_COMPILER}")
-  set_tests_properties(${configuration}.package PROPERTIES LABELS system COST 10 TIMEOUT 300)
-endif()
+gradmill_library_test(
+  SOURCES model_test.cc evaluation/scores_test.cc evaluation/validation_rows_test.cc exchange/model_format_test.cc
+          formats/model_file_test.cc formats/model_members_test.cc formats/natural_order_test.cc
+          formats/node_list_test.cc formats/npy_array_test.cc formats/other_formats_test.cc formats/shard_blob_test.cc
+          formats/text_test.cc)

@@ -5,10 +5,10 @@ add_library(gradmill_simulator OBJECT
   rule_scenarios.cc scale.cc store.cc workload.cc)
 gradmill_compile_together(gradmill_simulator)
 target_include_directories(gradmill_simulator PRIVATE "${PROJECT_SOURCE_DIR}/tests")
-target_link_libraries(gradmill_simulator PUBLIC gradmill_model gradmill_warnings)
+target_link_libraries(gradmill_simulator PUBLIC gradmill_job gradmill_warnings)
 
-add_executable(simulation $<TARGET_OBJECTS:gradmill_coordinator_scheduler>)
-target_link_libraries(simulation PRIVATE gradmill_simulator gradmill_node)
+add_executable(simulation)
+target_link_libraries(simulation PRIVATE gradmill_simulator gradmill_coordinator_scheduler gradmill_compute_node)
 add_test(NAME ${configuration}.simulation.short COMMAND simulation --histories 300)
 set_tests_properties(${configuration}.simulation.short PROPERTIES COST 10 TIMEOUT 600)
 if(GRADMILL_SANITIZE)
@@ -17,8 +17,8 @@ endif()
 
 # This program compiles the code under test again, with the defects of defects.txt.
 # The environment variable GRADMILL_DEFECT enables one of them.
-get_target_property(scheduler gradmill_coordinator_scheduler SOURCES)
-get_target_property(jobs gradmill_model_jobs SOURCES)
+file(GLOB_RECURSE scheduler CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/src/coordinator/scheduler/*.cc")
+file(GLOB_RECURSE jobs CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/src/job/*.cc")
 add_executable(simulation_with_defects
                ${scheduler} ${jobs} "${PROJECT_SOURCE_DIR}/src/compute_node/worker/cluster_fence.cc" planted.cc)
 gradmill_compile_together(simulation_with_defects)
@@ -29,7 +29,7 @@ function(gradmill_simulation_test name histories)
   set(test ${configuration}.simulation.${name})
   add_test(NAME ${test} COMMAND simulation_with_defects --histories ${histories})
   set_tests_properties(${test} PROPERTIES COST 10 TIMEOUT 1200 ${ARGN})
-  gradmill_suite(simulation TESTS ${test} TARGETS simulation_with_defects)
+  gradmill_suite(faults simulation TESTS ${test} TARGETS simulation_with_defects)
 endfunction()
 
 gradmill_simulation_test(histories 10000)

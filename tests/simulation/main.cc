@@ -11,6 +11,8 @@
 #include <string_view>
 
 #include "base/error.h"
+#include "job/execution/kinds.h"
+#include "ml/learners/mlp/mlp_learner.h"
 #include "simulation/scenarios.h"
 
 namespace gradmill::simulation {
@@ -87,6 +89,8 @@ int run_search(const Search& search) {
 
 int main(int argc, char** argv) {
   using namespace gradmill::simulation;
+  gradmill::ml::register_mlp_learner();
+  gradmill::job::register_training_stages();
   static_cast<void>(std::setvbuf(stdout, nullptr, _IOLBF, 0));  // Keeps the trace after a crash.
   const auto arguments = std::span(argv, static_cast<std::size_t>(argc)).subspan(1);
   if (arguments.size() == 1 && std::string_view(arguments[0]) == "--scale") {

@@ -3,6 +3,6 @@ set(modules ${PROJECT_SOURCE_DIR}/scripts/support:${PROJECT_SOURCE_DIR}/tests/ha
 # The duration is a setting, and every step has its own timeout.
 set_tests_properties(soak PROPERTIES TIMEOUT 0
   ENVIRONMENT "GRADMILL_BIN=${PROJECT_BINARY_DIR}/bin;PYTHONPATH=${modules}:${PROJECT_SOURCE_DIR}/python")
-gradmill_suite(soak TESTS soak)
+gradmill_suite(faults soak TESTS soak)
 
 add_test(NAME soak_levels COMMAND ${python} -B -m doctest ${CMAKE_CURRENT_SOURCE_DIR}/levels.py)

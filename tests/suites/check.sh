@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Checks that no test is left out: scripts/test knows every suite, and every pattern matches.
+# Checks that no test is left out: scripts/test knows every suite, and CTest every deployment test.
 # usage: check.sh SOURCE_DIR BUILD_DIR
 set -euo pipefail
 cd "$1"
@@ -14,11 +14,7 @@ for mistake in asan --suite --suite= "-R layering --suite unknown"; do
   # shellcheck disable=SC2086  # A mistake may have several words.
   [[ $(timeout 5 scripts/test $mistake 2>&1) == *"see scripts/test --suite list" ]] || fail "scripts/test accepts $mistake"
 done
-tests=$(ctest --test-dir "$2" --show-only)
-while read -r pattern; do
-  grep -qE "$pattern" <<<"$tests" || fail "no test matches $pattern"
-done < <(grep -hv '^#' tests/suites/{slow,sweeps}.txt)
 for file in tests/deploy/*_test.py; do
-  grep -qE "deployment_tests=\(.*\b$(basename "$file" _test.py)\b" scripts/test || fail "no suite runs $file"
+  grep -qw "$(basename "$file" _test.py)" tests/deploy/CMakeLists.txt || fail "no suite runs $file"
 done
 exit $status

@@ -1,10 +1,8 @@
 # Real processes, for tests and for bench/, which measures and so takes it optimised.
 gradmill_test_library(gradmill_system
   SOURCES cluster.cc process.cc raw_peer.cc
-  LINK gradmill_common nlohmann_json::nlohmann_json Threads::Threads)
+  LINK gradmill_net gradmill_test_paths)
 target_include_directories(gradmill_system PUBLIC "${PROJECT_SOURCE_DIR}/tests")
-target_compile_definitions(gradmill_system PUBLIC
-  GRADMILL_BIN="${PROJECT_BINARY_DIR}/bin" GRADMILL_LETTERS="${PROJECT_SOURCE_DIR}/data/letters")
 target_compile_options(gradmill_system PRIVATE -O1)
 add_dependencies(gradmill_system client compute_node coordinator)
 
@@ -35,8 +33,26 @@ if(NOT GRADMILL_SANITIZE)
 endif()
 gradmill_test(system_test system
   SOURCES ${sources}
-  LINK gradmill_system gradmill_test_certificates gradmill_test_mounts PkgConfig::Sqlite)
-target_compile_definitions(system_test PRIVATE
-  GRADMILL_END_AT_RESULT="$<TARGET_FILE:gradmill_end_at_result>"
-  GRADMILL_STRIKE_AT="$<TARGET_FILE:gradmill_strike_at>")
+  LINK gradmill_system gradmill_test_certificates gradmill_test_mounts PkgConfig::Sqlite
+  SWEEPS *Chaos.ResultIsBitIdentical* *CrashPoints.* *DiskFaults.* *Durability.ResultIsBitIdenticalAfterACrash*
+         *Submission.IsIdempotentAcrossACrash*
+  # Each comment names the tests that cover the same behaviour in the standard suite.
+  SLOW *EigenKernel.MatchesTheErrorOfTheTunedKernel*
+       # The same sweeps at the other injection points, including sync_log and write_database:
+       *CrashPoints.*/write_log* *DiskFaults.*/write_log*
+       # python.test_head_training, and the same sweep at sync_log:
+       *OnABackbone/make* *OnABackbone/write* *OnABackbone/rename* *OnABackbone/remove* *OnABackbone/sync_f*
+       *OnABackbone/sync_d*
+       # Chaos.ResultIsBitIdentical, Faults.NodeKilledAndBackAgain:
+       *AllNodes.CrashAndRestart*
+       # DurabilityTest:
+       *Durability.QueuedJobsKeepTheirOrder* *JobControl.PauseSurvivesARestart*
+       # ServiceTest.ServerOptimizerIsIndependentOfFaults:
+       *ServerOptimizer.IsReproducibleAfterANodeCrash*
+       # Scheduling.LocalModePartitionsNodesAndSurvivesACrash, ConcurrentJobs:
+       *Scheduling.GlobalModeSharesNodes*
+       # The allocation failures in call_test.cc, parallel_test.cc and task_run_test.cc:
+       *Limits.NodeSurvivesATaskThatRunsOutOfMemory*
+       # Limits.DescriptorsAreReleased, web.HostileBytes:
+       *HostilePeers.TenThousandConnections*)
 add_dependencies(system_test gradmill_end_at_result gradmill_strike_at)

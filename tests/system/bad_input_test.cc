@@ -13,6 +13,7 @@
 #include <sys/socket.h>
 #include <sys/stat.h>
 
+#include "support/paths.h"
 #include "system/cluster.h"
 #include "system/raw_peer.h"
 #include "system/unprivileged.h"
@@ -39,7 +40,7 @@ void expect_refused(const std::string& program,
 std::vector<std::string> client_args(std::size_t index, const std::string& value) {
   static const ReservedPort silent;
   std::vector<std::string> words = {
-      "127.0.0.1", std::to_string(silent.number()), GRADMILL_LETTERS, "3", "75", "24", "0.0001"};
+      "127.0.0.1", std::to_string(silent.number()), letters_directory(), "3", "75", "24", "0.0001"};
   words[index] = value;
   return words;
 }

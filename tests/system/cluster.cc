@@ -15,6 +15,8 @@
 #include <netinet/in.h>
 #include <sys/socket.h>
 
+#include "support/paths.h"
+
 namespace gradmill::system_test {
 
 namespace {
@@ -212,7 +214,7 @@ void Cluster::submit_endless_job(const std::string& id) const {
                                   "submit",
                                   "train",
                                   "--data",
-                                  GRADMILL_LETTERS,
+                                  letters_directory(),
                                   "--rounds=1000000",
                                   "--epochs=20",
                                   "--hidden=24",
@@ -235,21 +237,21 @@ Ended Cluster::train(std::vector<std::string> arguments) const {
   return run("client", train_args(std::move(arguments)), kTrain);
 }
 
-std::vector<std::string> short_job() { return {GRADMILL_LETTERS, "2", "10", "24", "0.0001"}; }
+std::vector<std::string> short_job() { return {letters_directory(), "2", "10", "24", "0.0001"}; }
 
 std::vector<std::string> long_job() {
 #ifdef __SANITIZE_ADDRESS__
-  return {GRADMILL_LETTERS, "4", "30", "24", "0.0001", "--min-loss-change", "0"};
+  return {letters_directory(), "4", "30", "24", "0.0001", "--min-loss-change", "0"};
 #else
-  return {GRADMILL_LETTERS, "4", "300", "24", "0.0001", "--min-loss-change", "0"};
+  return {letters_directory(), "4", "300", "24", "0.0001", "--min-loss-change", "0"};
 #endif
 }
 
 std::vector<std::string> many_rounds() {
 #ifdef __SANITIZE_ADDRESS__
-  return {GRADMILL_LETTERS, "15", "5", "24", "0.0001", "--min-loss-change", "0"};
+  return {letters_directory(), "15", "5", "24", "0.0001", "--min-loss-change", "0"};
 #else
-  return {GRADMILL_LETTERS, "60", "20", "24", "0.0001", "--min-loss-change", "0"};
+  return {letters_directory(), "60", "20", "24", "0.0001", "--min-loss-change", "0"};
 #endif
 }
 

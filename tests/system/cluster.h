@@ -11,6 +11,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "support/paths.h"
 #include "system/process.h"
 
 namespace gradmill::system_test {
@@ -30,7 +31,7 @@ class ScratchDirectory {
 };
 
 /// The validation set of the letters.
-inline const std::string kValidation = std::string(GRADMILL_LETTERS) + "/validate_letters.txt";
+inline const std::string kValidation = source_path("data/letters/validate_letters.txt");
 /// The log message for a job that was restored from the store.
 inline constexpr const char* kTakenUp = "resuming after round ";
 

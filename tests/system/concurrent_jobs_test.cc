@@ -8,6 +8,7 @@
 
 #include <gtest/gtest.h>
 
+#include "support/paths.h"
 #include "system/cluster.h"
 
 namespace gradmill::system_test {
@@ -23,7 +24,7 @@ void submit_endless_job(const Cluster& cluster,
                                           "submit",
                                           "train",
                                           "--data",
-                                          GRADMILL_LETTERS,
+                                          letters_directory(),
                                           "--rounds=100000",
                                           "--epochs=5",
                                           "--hidden=24",
@@ -108,7 +109,7 @@ TEST(ConcurrentJobs, LargeModelProgressesBesideShortTasks) {
   options.load = {"0"};
   options.node_options = {"--slots", "2"};
   const Cluster cluster(options);
-  const std::vector<std::string> large = {GRADMILL_LETTERS,
+  const std::vector<std::string> large = {letters_directory(),
                                           "--rounds",
                                           "2",
                                           "--steps-per-round",

@@ -5,6 +5,7 @@
 
 #include <gtest/gtest.h>
 
+#include "support/paths.h"
 #include "system/cluster.h"
 #include "system/resource_base.h"
 
@@ -17,7 +18,7 @@ using std::chrono::seconds;
 constexpr int kClients = kSanitized ? 20 : 100;
 
 TEST(Crowd, ConcurrentClientsGetTheirResults) {
-  const std::vector<std::string> job = {GRADMILL_LETTERS, "2", "1", "24", "0.0001"};
+  const std::vector<std::string> job = {letters_directory(), "2", "1", "24", "0.0001"};
   // glibc retains a varying amount of free memory in secondary arenas. With one arena, the resident
   // size reflects the coordinator's live data.
   Cluster::Options options;

@@ -8,6 +8,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "support/paths.h"
 #include "system/cluster.h"
 
 namespace gradmill::system_test {
@@ -90,8 +91,8 @@ TEST_P(NodeEnds, DuringAnRpcWithoutChangingTheResult) {
   const ScratchDirectory directory;
   directory.write("once", "");
   Cluster::Options options;
-  options.node_limits = std::string("export LD_PRELOAD=" GRADMILL_END_AT_RESULT) +
-                        " GRADMILL_TEST_END_BY=" + GetParam() +
+  options.node_limits = "export LD_PRELOAD=libgradmill_end_at_result.so LD_LIBRARY_PATH='" +
+                        build_path("tests/system") + "'" + " GRADMILL_TEST_END_BY=" + GetParam() +
                         " GRADMILL_TEST_END_ONCE=" + directory.path("once");
   // The overflow is deliberate, and an exit in mid-call leaves OpenMP's memory behind.
   options.node_limits += " ASAN_OPTIONS=${ASAN_OPTIONS:-}:handle_segv=0:detect_leaks=0";

@@ -7,6 +7,7 @@
 
 #include <gtest/gtest.h>
 
+#include "support/paths.h"
 #include "sweep.h"
 #include "system/cluster.h"
 #include "system/state_database.h"
@@ -176,7 +177,7 @@ TEST(Submission, AcknowledgedJobIsDurable) {
                                             "submit",
                                             "train",
                                             "--data",
-                                            GRADMILL_LETTERS,
+                                            letters_directory(),
                                             "--rounds=500",
                                             "--epochs=20",
                                             "--hidden=24",

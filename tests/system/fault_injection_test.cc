@@ -9,6 +9,7 @@
 
 #include <gtest/gtest.h>
 
+#include "support/paths.h"
 #include "system/cluster.h"
 
 namespace gradmill::system_test {
@@ -92,7 +93,7 @@ TEST_F(FaultInjection, DroppedHeartbeatsCauseFalseAlarms) {
 
 TEST_F(FaultInjection, CorruptsLargeDeltasDuringDownload) {
   const Cluster cluster(enabled());
-  const std::vector<std::string> wide = {GRADMILL_LETTERS, "1", "1", "6500", "0.0001"};
+  const std::vector<std::string> wide = {letters_directory(), "1", "1", "6500", "0.0001"};
   const std::string hash = hash_of(cluster.train(wide));
   ASSERT_EQ(hash.size(), 64U) << hash;
   set(cluster, {cluster.node_address(0), "--corrupt", "1"});

@@ -9,6 +9,7 @@
 #include <netinet/in.h>
 #include <sys/socket.h>
 
+#include "support/paths.h"
 #include "system/cluster.h"
 
 namespace gradmill::system_test {
@@ -90,8 +91,8 @@ TEST(Faults, NodeLeavesOnSigterm) {
 /// Submits a job of one task, which outlasts any test.
 void submit_one_task(const Cluster& cluster, const std::string& id) {
   const ScratchDirectory data;
-  data.write("train_1.txt", bytes_in(GRADMILL_LETTERS "/train_letters1.txt"));
-  data.write("validate_1.txt", bytes_in(GRADMILL_LETTERS "/validate_letters.txt"));
+  data.write("train_1.txt", bytes_in(source_path("data/letters/train_letters1.txt")));
+  data.write("validate_1.txt", bytes_in(source_path("data/letters/validate_letters.txt")));
   const Ended submitted = cluster.client({"job",
                                           "submit",
                                           "train",
@@ -249,10 +250,10 @@ TEST(Faults, ServersExitOnSigtermAndTheJobResumesAfterARestart) {
 
 TEST(SecondSigterm, EndsANodeAtOnce) {
   Cluster cluster;
-  const Process client(
-      command("client",
-              cluster.train_args(
-                  {GRADMILL_LETTERS, "1", "1000000", "24", "0.0001", "--min-loss-change", "0"})));
+  const Process client(command(
+      "client",
+      cluster.train_args(
+          {letters_directory(), "1", "1000000", "24", "0.0001", "--min-loss-change", "0"})));
   ASSERT_TRUE(eventually([&] { return cluster.standing(0).value("running", 0) > 0; }));
   Process& node = cluster.node(0);
   node.signal(SIGTERM);

@@ -10,6 +10,7 @@
 
 #include <gtest/gtest.h>
 
+#include "support/paths.h"
 #include "system/cluster.h"
 
 namespace gradmill::system_test {
@@ -23,7 +24,7 @@ using Clock = std::chrono::steady_clock;
 /// Tasks of about a tenth of a second.
 std::vector<std::string> long_tasks(const std::string& rounds) {
   return {
-      GRADMILL_LETTERS, rounds, "1500", "24", "0.0001", "--min-loss-change", "0", "--id", "job"};
+      letters_directory(), rounds, "1500", "24", "0.0001", "--min-loss-change", "0", "--id", "job"};
 }
 
 bool is_idle(const Cluster& cluster) {

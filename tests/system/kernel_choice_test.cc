@@ -5,6 +5,7 @@
 
 #include <gtest/gtest.h>
 
+#include "support/paths.h"
 #include "system/cluster.h"
 
 namespace gradmill::system_test {
@@ -31,7 +32,7 @@ std::vector<std::vector<std::string>> jobs_of_both() {
                              // code.
   return {short_job()};
 #else
-  return {{GRADMILL_LETTERS, "--preset", "fast", "--rounds", "62"}, short_job()};
+  return {{letters_directory(), "--preset", "fast", "--rounds", "62"}, short_job()};
 #endif
 }
 

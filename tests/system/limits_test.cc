@@ -12,6 +12,7 @@
 #include <gtest/gtest.h>
 
 #include "base/processors.h"
+#include "support/paths.h"
 #include "system/cluster.h"
 #include "system/raw_peer.h"
 
@@ -148,14 +149,14 @@ TEST_F(FewThreads, SufficeForJobsAndAreReleased) {
 
 TEST_F(FewThreads, FailStartUpWithOneLine) {
   std::vector<std::string> words = {
-      "/bin/bash", "-c", with_threads(8), std::string(GRADMILL_BIN) + "/compute_node"};
+      "/bin/bash", "-c", with_threads(8), build_path("bin/compute_node")};
   Process node(with(words, {"0", "0", "--threads", "16"}));
   const auto code = node.wait(seconds(20));
   EXPECT_TRUE(code == 1 || code == 128 + SIGABRT) << "GCC's OpenMP runtime exits; LLVM's aborts";
   EXPECT_NE(node.err().find("Resource temporarily unavailable"), std::string::npos) << node.err();
   EXPECT_EQ(node.err().find("listening on"), std::string::npos);
   words[2] = with_threads(4);
-  words.back() = std::string(GRADMILL_BIN) + "/coordinator";
+  words.back() = build_path("bin/coordinator");
   const ScratchDirectory state;
   Process coordinator(with(words, {"0", "random", "--state-dir", state.path("state")}));
   EXPECT_EQ(coordinator.wait(seconds(20)), 1);
@@ -172,7 +173,7 @@ TEST(Limits, SlotsTimesThreadsDefaultToTheCoreCount) {
     // Avoid command(), which gives each node one slot.
     const Process node(with({"/usr/bin/env",
                              "OMP_NUM_THREADS=" + variable,
-                             std::string(GRADMILL_BIN) + "/compute_node",
+                             build_path("bin/compute_node"),
                              "0",
                              "0",
                              "--join",
@@ -213,8 +214,9 @@ TEST(Limits, LocalTrainingThatRunsOutOfMemoryNamesARemedy) {
   const ScratchDirectory directory;
   Process client(
       with({"/usr/bin/prlimit", "--as=400000000"},
-           command("gradmill",
-                   {"train", GRADMILL_LETTERS, "--threads=1", "--rounds=1", "--hidden=8000,8000"})),
+           command(
+               "gradmill",
+               {"train", letters_directory(), "--threads=1", "--rounds=1", "--hidden=8000,8000"})),
       directory.path());
   EXPECT_EQ(client.wait(std::chrono::seconds(60)), 1);
   EXPECT_THAT(client.err(), testing::HasSubstr("out of memory; give the process more memory"));
@@ -230,7 +232,7 @@ TEST(Limits, NodeSurvivesATaskThatRunsOutOfMemory) {
   ASSERT_EQ(right.size(), 64U) << right;
   const std::string incarnation = cluster.standing(0).at("incarnation");
   // The weights take 48 MB, and mini-batch Adam needs four times as much again.
-  const Ended large = cluster.train({GRADMILL_LETTERS,
+  const Ended large = cluster.train({letters_directory(),
                                      "1",
                                      "1",
                                      "3400,3400",

@@ -3,9 +3,10 @@
 # docs/reference/options.md is up to date.
 # usage: tests/system/man_pages.sh SOURCE_DIR BUILD_DIR
 set -euo pipefail
-command -v mandoc >/dev/null || { echo "skipped: mandoc is not installed" && exit 77; }
 failed=0
 fail() { echo "$*" >&2; failed=1; }
+
+render() { groff -man -T ascii -P -cbou -r LL=200n "$1"; }
 
 # Checks that the text $1 documents every argument in the --help of the command that follows.
 expect_all() {
@@ -17,11 +18,12 @@ expect_all() {
 }
 
 for program in client coordinator compute_node; do
-  mandoc -T lint -W warning "$2/man/$program.1" || failed=1
-  expect_all "$(mandoc -T ascii "$2/man/$program.1" | sed -E 's/.\x08//g')" "$2/bin/$program"
+  warnings=$(groff -man -T ascii -ww -z "$2/man/$program.1" 2>&1)
+  [ -z "$warnings" ] || fail "$warnings"
+  expect_all "$(render "$2/man/$program.1")" "$2/bin/$program"
 done
 
-page=$(mandoc -T ascii -O width=200 "$2/man/client.1" | sed -E 's/.\x08//g')
+page=$(render "$2/man/client.1")
 general=$(sed -n '/^COMMON OPTIONS/,/^COMMANDS/p' <<<"$page")
 for noun in $("$2/bin/client" --complete= | tail -n +2); do
   for verb in $("$2/bin/client" --complete= "$noun" | tail -n +2); do

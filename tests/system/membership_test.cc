@@ -7,6 +7,7 @@
 
 #include <gtest/gtest.h>
 
+#include "support/paths.h"
 #include "system/cluster.h"
 
 namespace gradmill::system_test {
@@ -206,8 +207,7 @@ TEST(NodeJoin, RejectsAnAddressWithoutANode) {
 TEST(ListedNodes, DefaultToThreeLocalNodes) {
   Cluster::Options options;
   options.load = {};
-  options.coordinator_options = {"--nodes",
-                                 std::string(GRADMILL_LETTERS) + "/../../compute_nodes.txt"};
+  options.coordinator_options = {"--nodes", source_path("compute_nodes.txt")};
   std::vector<std::string> addresses;
   for (const json& node : Cluster(options).ask({"node", "list"})) {
     addresses.push_back(node.at("node"));

@@ -6,6 +6,7 @@
 
 #include <gtest/gtest.h>
 
+#include "support/paths.h"
 #include "system/cluster.h"
 
 namespace gradmill::system_test {
@@ -22,7 +23,8 @@ class Models : public testing::Test {
                               {"--id", "one", "--output", directory_.path("one.safetensors")}))
                   .code,
               0);
-    ASSERT_EQ(cluster_.train({GRADMILL_LETTERS, "4", "10", "12", "0.0001", "--id", "two"}).code, 0);
+    ASSERT_EQ(cluster_.train({letters_directory(), "4", "10", "12", "0.0001", "--id", "two"}).code,
+              0);
   }
   void expect_refused(const std::vector<std::string>& words, int code, const std::string& why) {
     const Ended ended = cluster_.client(words);

@@ -8,6 +8,7 @@
 
 #include <gtest/gtest.h>
 
+#include "support/paths.h"
 #include "system/cluster.h"
 #include "system/resource_base.h"
 
@@ -32,8 +33,7 @@ class PredictionJobs : public testing::Test {
  protected:
   void SetUp() override {
     ASSERT_EQ(cluster_.train(short_job()).code, 0);
-    const std::string letters =
-        bytes_in(std::string(GRADMILL_LETTERS) + "/validate_letters.txt") + '\n';
+    const std::string letters = bytes_in(source_path("data/letters/validate_letters.txt")) + '\n';
     std::string many;
     for (int copy = 0; copy < 20; ++copy) {
       many += letters;
@@ -181,7 +181,7 @@ TEST_F(PredictionJobs, OutliveTheCoordinator) {
 
 TEST_F(PredictionJobs, ReportOverflowPerRow) {
   // Initial weights are too small to overflow on any row.
-  ASSERT_EQ(cluster_.train({GRADMILL_LETTERS, "3", "75", "24", "0.0001"}).code, 0);
+  ASSERT_EQ(cluster_.train({letters_directory(), "3", "75", "24", "0.0001"}).code, 0);
   ASSERT_EQ(cluster_.client({"model", "promote", "letters@2", "--force"}).code, 0);
   expected_ = predict("letters.csv").out;
   std::string huge;

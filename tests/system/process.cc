@@ -12,6 +12,8 @@
 #include <sys/prctl.h>
 #include <sys/wait.h>
 
+#include "support/paths.h"
+
 namespace gradmill::system_test {
 
 Process::Process(const std::vector<std::string>& command, const std::string& directory) {
@@ -112,7 +114,7 @@ std::string Process::err() {
 
 std::vector<std::string> command(const std::string& program,
                                  const std::vector<std::string>& arguments) {
-  std::vector<std::string> words = {std::string(GRADMILL_BIN) + "/" + program};
+  std::vector<std::string> words = {build_path("bin/") + program};
   words.insert(words.end(), arguments.begin(), arguments.end());
   // Tests must not depend on the number of cores.
   if (program == "compute_node" && std::count(words.begin(), words.end(), "--slots") == 0) {

@@ -14,6 +14,7 @@
 
 #include <gtest/gtest.h>
 
+#include "support/paths.h"
 #include "system/cluster.h"
 
 namespace gradmill::system_test {
@@ -76,8 +77,7 @@ class Scheduling : public testing::Test {
     ASSERT_EQ(cluster_.train(short_job()).code, 0);  // The model for the prediction job.
     std::ostringstream rows;
     for (int copy = 0; copy < 4; ++copy) {
-      rows << std::ifstream(std::string(GRADMILL_LETTERS) + "/validate_letters.txt").rdbuf()
-           << '\n';
+      rows << std::ifstream(source_path("data/letters/validate_letters.txt")).rdbuf() << '\n';
     }
     directory_.write("letters.csv", rows.str());
     ASSERT_TRUE(eventually([&] { return predict().code == 0; })) << predict().err;
@@ -135,7 +135,7 @@ class Scheduling : public testing::Test {
   }
 
   const std::vector<std::string> recipe_ = {
-      GRADMILL_LETTERS, "150", "1", "8", "0.0001", "--seed", "1", "--validate-every", "150"};
+      letters_directory(), "150", "1", "8", "0.0001", "--seed", "1", "--validate-every", "150"};
   const ScratchDirectory directory_;
   Cluster cluster_{steady_nodes()};
   std::string alone_;     // The hash of the training job.

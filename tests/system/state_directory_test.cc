@@ -15,6 +15,7 @@
 #include <sys/stat.h>
 
 #include "mounts/small_file_system.h"
+#include "support/paths.h"
 #include "system/cluster.h"
 #include "system/state_database.h"
 #include "system/unprivileged.h"
@@ -198,7 +199,7 @@ class FullStateDirectory : public testing::Test {
   }
 
   /// Each task is delayed, so that the job is still running when the test intervenes.
-  const std::vector<std::string> job_ = {GRADMILL_LETTERS, "200", "1", "24", "0.0001"};
+  const std::vector<std::string> job_ = {letters_directory(), "200", "1", "24", "0.0001"};
   const ScratchDirectory directory_;
   const mounts::SmallFileSystem small_{directory_.path("small"), "32m"};
   std::optional<Cluster> cluster_;

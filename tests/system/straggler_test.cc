@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "support/paths.h"
 #include "system/cluster.h"
 
 namespace gradmill::system_test {
@@ -11,7 +12,7 @@ using std::chrono::seconds;
 using Clock = std::chrono::steady_clock;
 
 std::vector<std::string> two_rounds() {
-  return {GRADMILL_LETTERS, "2", "10", "24", "0.0001", "--min-loss-change", "0"};
+  return {letters_directory(), "2", "10", "24", "0.0001", "--min-loss-change", "0"};
 }
 
 /// Nodes that work, and one that delays each task by five seconds.

@@ -8,6 +8,7 @@
 
 #include <gtest/gtest.h>
 
+#include "support/paths.h"
 #include "sweep.h"
 #include "system/cluster.h"
 
@@ -66,7 +67,9 @@ inline Cluster::Options with_paced_rounds() {
 
 /// Returns the environment that injects a fault at POINT:N or POINT:N:ERRNO.
 inline std::vector<std::string> struck_at(const Cluster& cluster, const std::string& at) {
-  return {"LD_PRELOAD=" GRADMILL_STRIKE_AT,
+  // A path in LD_PRELOAD cannot have spaces.
+  return {"LD_PRELOAD=libgradmill_strike_at.so",
+          "LD_LIBRARY_PATH=" + build_path("tests/system"),
           "GRADMILL_TEST_STATE=" + cluster.state_directory(),
           "GRADMILL_TEST_STRIKE_AT=" + at};
 }

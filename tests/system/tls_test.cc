@@ -10,6 +10,7 @@
 #include <gtest/gtest.h>
 
 #include "certificates/certificates.h"
+#include "support/paths.h"
 #include "system/cluster.h"
 #include "system/unprivileged.h"
 
@@ -67,8 +68,11 @@ TEST_F(TlsCluster, TrainsBitIdentically) {
 }
 
 TEST_F(TlsCluster, PredictsTheSame) {
-  const Words words = {
-      "predict", "letters", "--file", GRADMILL_LETTERS "/validate_letters.txt", "--labelled"};
+  const Words words = {"predict",
+                       "letters",
+                       "--file",
+                       source_path("data/letters/validate_letters.txt"),
+                       "--labelled"};
   const auto predictions = [&](const Cluster& cluster) {
     EXPECT_EQ(cluster.train(short_job()).code, 0);
     const Ended ended = cluster.client(words);
@@ -108,7 +112,7 @@ TEST_F(TlsCluster, ViewerIsReadOnly) {
   certificates_.add_user("alice");
   const Cluster cluster(secure());
   const Words job =
-      with(with({"job", "submit", "train", "--data"}, {GRADMILL_LETTERS}),
+      with(with({"job", "submit", "train", "--data"}, {letters_directory()}),
            {"--rounds", "1", "--epochs", "1", "--hidden", "4", "--learning-rate", "0.0001"});
   const std::string model = certificates_.path("model.safetensors");
   EXPECT_EQ(client(cluster, with(job, {"--id", "one"}), as("operator")).code, 0);

@@ -8,6 +8,7 @@
 #include <gtest/gtest.h>
 
 #include "base/digest.h"
+#include "support/paths.h"
 #include "system/cluster.h"
 
 namespace gradmill::system_test {
@@ -35,20 +36,20 @@ std::vector<std::string> course(const std::string& directory,
   return words;
 }
 
-std::string letters(const std::string& name) { return std::string(GRADMILL_LETTERS) + "/" + name; }
+std::string letters(const std::string& name) { return source_path("data/letters/") + name; }
 
 TEST(Course, ResultsMatchDigitForDigit) {
   const Cluster cluster;
-  Ended result = cluster.train(course(GRADMILL_LETTERS, {"5", "15", "20"}, "ml-py"));
+  Ended result = cluster.train(course(letters_directory(), {"5", "15", "20"}, "ml-py"));
   ASSERT_EQ(result.code, 0) << result.err;
   EXPECT_EQ(errors_of(result).back(), 0.8054285714285714);
-  result = cluster.train(course(GRADMILL_LETTERS, {"5", "15", "20"}, "relu"));
+  result = cluster.train(course(letters_directory(), {"5", "15", "20"}, "relu"));
   ASSERT_EQ(result.code, 0) << result.err;
   EXPECT_EQ(errors_of(result).back(), 0.7691428571428571);
-  result = cluster.train(course(GRADMILL_LETTERS, {"3", "75", "24"}, "ml-py"));
+  result = cluster.train(course(letters_directory(), {"3", "75", "24"}, "ml-py"));
   ASSERT_EQ(result.code, 0) << result.err;
   EXPECT_EQ(errors_of(result), (std::vector<double>{2281.0 / 3500, 1585.0 / 3500, 1295.0 / 3500}));
-  result = cluster.train(course(GRADMILL_LETTERS, {"3", "75", "24"}, "relu"));
+  result = cluster.train(course(letters_directory(), {"3", "75", "24"}, "relu"));
   ASSERT_EQ(result.code, 0) << result.err;
   EXPECT_TRUE(errors_of(result).back() == 1327.0 / 3500 ||
               errors_of(result).back() == 1328.0 / 3500)
@@ -57,7 +58,7 @@ TEST(Course, ResultsMatchDigitForDigit) {
 
 TEST(Course, TwentyFiveRoundsReachThePublishedError) {
   const Cluster cluster;
-  const Ended result = cluster.train(course(GRADMILL_LETTERS, {"25", "15", "20"}, "ml-py"));
+  const Ended result = cluster.train(course(letters_directory(), {"25", "15", "20"}, "ml-py"));
   ASSERT_EQ(result.code, 0) << result.err;
   EXPECT_EQ(errors_of(result).back(), 0.324);
 }
@@ -212,7 +213,7 @@ TEST(Jobs, AreSubmittedByOptionsAlone) {
                                "--coordinator",
                                at,
                                "--data",
-                               GRADMILL_LETTERS,
+                               letters_directory(),
                                "--rounds=2",
                                "--epochs=10",
                                "--hidden=24",
@@ -247,7 +248,7 @@ TEST(LocalTraining, HangupSavesThePartialModelUnlessItIsIgnored) {
   const ScratchDirectory directory;
   const std::vector<std::string> train = command(
       "gradmill",
-      {"train", GRADMILL_LETTERS, "--threads=1", "--rounds=10000", "--epochs=1", "--hidden=4"});
+      {"train", letters_directory(), "--threads=1", "--rounds=10000", "--epochs=1", "--hidden=4"});
   ASSERT_NE(std::signal(SIGHUP, SIG_DFL), SIG_ERR);  // The tests may run under nohup.
   Process client(train, directory.path());
   ASSERT_TRUE(client.wait_for_output("/10000, accuracy", std::chrono::seconds(60))) << client.err();
@@ -287,7 +288,7 @@ TEST(LargeModel, MoreThan64MiBIsSentInChunks) {
 TEST(EarlyStop, ReturnsTheBestRound) {
   const Cluster cluster;
   // The learning rate is so high that the error oscillates.
-  const std::vector<std::string> job = {GRADMILL_LETTERS, "40", "2", "24", "0.001"};
+  const std::vector<std::string> job = {letters_directory(), "40", "2", "24", "0.001"};
   const std::vector<double> all = errors_of(cluster.train(job));
   ASSERT_EQ(all.size(), 40U);
   const Ended early = cluster.train(with(job, {"--early-stop", "2"}));
@@ -306,7 +307,7 @@ TEST(EarlyStop, ReturnsTheBestRound) {
 
 TEST(Divergence, EndsTheJobWithAReason) {
   const Cluster cluster;
-  const Ended result = cluster.train({GRADMILL_LETTERS, "9", "5", "24", "1e30"});
+  const Ended result = cluster.train({letters_directory(), "9", "5", "24", "1e30"});
   EXPECT_EQ(result.code, 1) << result.out;
   EXPECT_NE(result.err.find("no longer finite"), std::string::npos) << result.err;
   EXPECT_NE(result.err.find("try a smaller learning rate"), std::string::npos) << result.err;

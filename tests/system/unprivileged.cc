@@ -5,6 +5,8 @@
 #include <filesystem>
 #include <stdexcept>
 
+#include "support/paths.h"
+
 namespace gradmill::system_test {
 namespace {
 
@@ -23,12 +25,15 @@ Ended Unprivileged::run(const std::string& program,
                         const std::vector<std::string>& arguments) const {
   std::vector<std::string> words;
   if (by_setpriv_) {
-    words = {"/usr/bin/setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"};
+    // The libraries may be in root's home directory, which a path through /proc bypasses.
+    words = {"/bin/sh",
+             "-c",
+             "exec 9<\"$0\" && LD_LIBRARY_PATH=/proc/self/fd/9 exec setpriv --reuid=65534 "
+             "--regid=65534 --clear-groups \"$@\"",
+             source_path("build/conda/lib")};
   }
   words.push_back(programs_.path(program));
-  fs::copy_file(std::string(GRADMILL_BIN) + "/" + program,
-                words.back(),
-                fs::copy_options::overwrite_existing);
+  fs::copy_file(build_path("bin/") + program, words.back(), fs::copy_options::overwrite_existing);
   words.insert(words.end(), arguments.begin(), arguments.end());
   Process process(words, "/");
   const int code = process.wait(kEnd);

@@ -1,10 +1,10 @@
-gradmill_test(table_test unit
-  SOURCES cells_test.cc adversarial_input_test.cc dialect_test.cc encoder_test.cc large_table_test.cc read_table_test.cc schema_test.cc
-          read_options_test.cc spellings_test.cc zip_archive_test.cc table_codec_test.cc table_files_test.cc
-  LINK gradmill_model)
+gradmill_library_test(
+  SOURCES adversarial_input_test.cc cells_test.cc dialect_test.cc encoder_test.cc large_table_test.cc
+          read_options_test.cc read_table_test.cc schema_test.cc spellings_test.cc table_codec_test.cc
+          table_files_test.cc zip_archive_test.cc)
 
 add_executable(print_table print_table.cc)
-target_link_libraries(print_table PRIVATE gradmill_model gradmill_warnings)
+target_link_libraries(print_table PRIVATE gradmill_table gradmill_warnings)
 add_test(NAME ${configuration}.table_other_readers
          COMMAND ${python} -B ${CMAKE_CURRENT_SOURCE_DIR}/other_readers_test.py
                  $<TARGET_FILE:print_table>)

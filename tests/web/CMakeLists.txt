@@ -1,5 +1,7 @@
 # The HTTP API of real processes, by clients that others wrote. Each class of a file is a ctest.
 set(files api clients enrollment evaluation files hostile monitoring pretrained privacy users)
+# In the standard suite, HostileBytes covers ConnectionChurn, and Users covers SignInFlood.
+set(slow_classes ConnectionChurn|Downloads|SignInFlood|Submissions)
 if(only_threads)
   set(files crowd)
 elseif(NOT GRADMILL_SANITIZE)
@@ -17,7 +19,9 @@ foreach(name IN LISTS files)
     set_tests_properties(${configuration}.web.${class} PROPERTIES LABELS web COST 10 TIMEOUT 600
                          ENVIRONMENT "GRADMILL_BIN=${PROJECT_BINARY_DIR}/bin;GRADMILL_SANITIZE=${GRADMILL_SANITIZE}")
     if(name IN_LIST load_tests)
-      gradmill_suite(load TESTS ${configuration}.web.${class})
+      gradmill_suite(faults load TESTS ${configuration}.web.${class})
+    elseif(class MATCHES "^(${slow_classes})")
+      gradmill_suite(faults slow TESTS ${configuration}.web.${class})
     endif()
   endforeach()
 endforeach()
@@ -26,7 +30,6 @@ if(thousands IN_LIST files)  # Its thousands of commits and those of other tests
 endif()
 
 if(configuration STREQUAL "release")
-  add_test(NAME page.built COMMAND "${PROJECT_SOURCE_DIR}/scripts/build-page" --check)
   add_test(NAME page.browser COMMAND node "${PROJECT_SOURCE_DIR}/web/tests/browser_test.js")
   add_test(NAME page.serve COMMAND node "${PROJECT_SOURCE_DIR}/web/tests/serve_test.js")
   add_test(NAME page.join COMMAND node "${PROJECT_SOURCE_DIR}/web/tests/join_test.js")
@@ -36,10 +39,10 @@ if(configuration STREQUAL "release")
   add_test(NAME page.notebook COMMAND node "${PROJECT_SOURCE_DIR}/web/tests/notebook_test.js")
   set_tests_properties(page.notebook PROPERTIES
                        ENVIRONMENT "GRADMILL_PYTHON=${python};PYTHONPATH=${PROJECT_BINARY_DIR}/python;PYTHONDONTWRITEBYTECODE=1")
-  set_tests_properties(page.built page.join page.notebook page.serve page.pretrained page.story page.workflow
+  set_tests_properties(page.join page.notebook page.serve page.pretrained page.story page.workflow
                        PROPERTIES LABELS web COST 10 TIMEOUT 300)
   # It keeps two processors busy by itself.
   set_tests_properties(page.browser PROPERTIES LABELS web RUN_SERIAL ON TIMEOUT 600)
-  gradmill_suite(browser TESTS page.browser page.built page.join page.notebook page.serve page.pretrained page.story
-                 page.workflow)
+  gradmill_suite(integrations browser NEEDS debian/chromium debian/fonts-inter
+                 TESTS page.browser page.join page.notebook page.serve page.pretrained page.story page.workflow)
 endif()

@@ -78,7 +78,7 @@ class Prometheus(Case):
         self.refused(401, "token", "GET /metrics")
         shell(self, lines_of(self, "docs/how-to/monitor.md", "## Scrape").replace("-u ada", f"-u 'ada:{PASSWORD}'"))
         (self.folder / "prometheus.yml").write_text(lines_of(self, "docs/how-to/monitor.md", "## Scrape", "yaml"))
-        server = self.launch([ROOT / "build/prometheus/prometheus", "--config.file=prometheus.yml", "--storage.tsdb.path=tsdb",
+        server = self.launch([ROOT / "build/conda-tests/bin/prometheus", "--config.file=prometheus.yml", "--storage.tsdb.path=tsdb",
                               "--web.listen-address=127.0.0.1:0"], "(Server is ready)")
         # Older versions do not log the port that they got.
         (port,) = [item.laddr.port for item in psutil.Process(server.pid).net_connections() if item.status == psutil.CONN_LISTEN]

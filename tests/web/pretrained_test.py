@@ -113,7 +113,7 @@ class Pretrained(Case):
         self.refused(404, "no image", "GET jobs/p/items/1/image")
 
     def test_a_request_to_fine_tune_reads_the_stored_backbone(self):
-        # The node only has to report the extra, because the request is refused. The suite finetune trains.
+        # The node only has to report the extra, because the request is refused. The suite integrations trains.
         for package in "onnxscript", "timm", "torch", "torchvision":
             (self.folder / f"extra/{package}-1.dist-info").mkdir(parents=True)
             (self.folder / f"extra/{package}-1.dist-info/METADATA").write_text(f"Name: {package}\nVersion: 1\n")

@@ -189,20 +189,27 @@ class SignInFlood(Case):
         self.assertIn(b"gradmill_anonymous_refusals_total 5", self.ok("GET /metrics", None, self.admin))
 
 
+def run_as_nobody(environment, program, *words, **options):
+    """Runs a program with the libraries of build/ENVIRONMENT. The account can reach both only through descriptors."""
+    libraries = os.open(ROOT / "build" / environment / "lib", os.O_RDONLY)
+    try:
+        with open(program, "rb") as file:
+            return subprocess.run([program.name, *words], executable=f"/proc/self/fd/{file.fileno()}", user=65534, cwd="/",
+                                  env=os.environ | {"LD_LIBRARY_PATH": f"/proc/self/fd/{libraries}"},
+                                  pass_fds=[file.fileno(), libraries], capture_output=True, text=True, timeout=60, **options)
+    finally:
+        os.close(libraries)
+
+
 @unittest.skipUnless(os.geteuid() == 0, "switching to another account requires root")
 class OtherLocalAccounts(Case):
     def as_nobody(self, *words):
-        """Runs the client as the account `nobody`, which may be unable to reach the build directory."""
-        with open(BIN / "gradmill", "rb") as program:
-            return subprocess.run(["gradmill", *words, "--coordinator", self.address], user=65534, cwd="/",
-                                  executable=f"/proc/self/fd/{program.fileno()}", pass_fds=[program.fileno()],
-                                  input="another password\n", capture_output=True, text=True, timeout=60)
+        return run_as_nobody("conda", BIN / "gradmill", *words, "--coordinator", self.address, input="another password\n")
 
     def get_as_nobody(self, path, *headers):
         """Returns the status and the body of a request by the account `nobody`."""
-        done = subprocess.run(["curl", "-q", "-s", "--noproxy", "*", "--max-time", "20", "-w", "%{http_code}",
-                               *(f"-H{header}" for header in headers), f"http://127.0.0.1:{self.port}{path}"],
-                              user=65534, cwd="/", capture_output=True, text=True)
+        done = run_as_nobody("conda-tests", ROOT / "build/conda-tests/bin/curl", "-q", "-s", "--noproxy", "*", "--max-time", "20",
+                             "-w", "%{http_code}", *(f"-H{header}" for header in headers), f"http://127.0.0.1:{self.port}{path}")
         return int(done.stdout[-3:]), done.stdout[:-3]
 
     def test_cannot_use_gradmill_up_without_a_login(self):

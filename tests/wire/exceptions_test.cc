@@ -7,6 +7,8 @@
 
 #include <gtest/gtest.h>
 
+#include "support/paths.h"
+
 namespace gradmill::wire {
 namespace {
 
@@ -24,7 +26,7 @@ Names found(const std::string& text, const std::string& pattern) {
 }
 
 std::string text_of(const std::string& idl) {
-  std::ifstream file(std::string(GRADMILL_IDL) + "/" + idl);
+  std::ifstream file(source_path("thrift/") + idl);
   return {std::istreambuf_iterator<char>(file), {}};
 }
 

@@ -1,6 +1,6 @@
 // Measures the first paint, how much an open web UI slows training, and page load times with thousands
 // of jobs and models. Prints `key value` lines, and fails if the first paint misses its target.
-// usage, after scripts/test --suite browser: node web/tests/page_bench.js
+// usage, after scripts/test --suite integrations -L browser: node web/tests/page_bench.js
 import { get } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import { launchBrowser, Cluster } from "./cluster.js";

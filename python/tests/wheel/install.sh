@@ -21,7 +21,7 @@ refuses "unknown extra 'parket'" --extras pretrained,parket unused
 PYTHON=false refuses "is not Python 3.14" unused
 [ ! -e unused ]
 
-"$root/scripts/package" wheel --system-libraries --output built >/dev/null
+"$root/scripts/package" wheel --output built >/dev/null
 touch before
 ln -s "$root/build/venv" relative
 PYTHON=relative/bin/python "$root/scripts/install" --extras none "my env"

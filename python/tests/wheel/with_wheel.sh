@@ -4,6 +4,6 @@
 set -euo pipefail
 directory=$(mktemp -d)
 trap 'rm -rf "$directory"' EXIT
-GRADMILL_WHEEL=$("$(dirname "$0")/../../../scripts/package" wheel --system-libraries --from "$1" --output "$directory")
+GRADMILL_WHEEL=$("$(dirname "$0")/../../../scripts/package" wheel --from "$1" --output "$directory")
 export GRADMILL_WHEEL
 "${@:2}"

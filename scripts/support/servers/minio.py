@@ -15,9 +15,9 @@ class MinIO(ServerGroup):
     region = "eu-west-1"
 
     def _launch(self):
-        program = shutil.which("minio") or shutil.which(ROOT / "build/minio/bin/minio")
+        program = shutil.which(ROOT / "build/conda-tests/bin/minio")
         if not program:
-            raise LaunchError("MinIO is not installed; run scripts/support/fetch-minio")
+            raise LaunchError("MinIO is not installed; run scripts/support/install-test-tools")
         port, key, secret = self.reserve_port(), secrets.token_hex(8), secrets.token_hex(16)
         self.environment = {"AWS_ENDPOINT_URL": f"http://{HOST}:{port}", "AWS_REGION": self.region,
                             "AWS_ACCESS_KEY_ID": key, "AWS_SECRET_ACCESS_KEY": secret,

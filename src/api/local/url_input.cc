@@ -9,6 +9,7 @@
 #include "base/durable_file.h"
 #include "base/error.h"
 #include "base/plain_text.h"
+#include "base/stop.h"
 #include "blob/s3_buckets.h"
 #include "blob/url_transfers.h"
 #include "pipeline/read/image_files.h"

@@ -1,6 +1,5 @@
 // The functions that ml/learners/trees/tree_grower.cc uses; see original.h.
 #include <xgboost/c_api.h>
-#include <xgboost/version_config.h>
 
 #include "client/delay_load/original.h"
 
@@ -60,17 +59,10 @@ int XGBoosterSetParam(BoosterHandle handle, const char* name, const char* value)
   return call_original<XGBoosterSetParam>(__func__, handle, name, value);
 }
 
-#if XGBOOST_VER_MAJOR * 100 + XGBOOST_VER_MINOR >= 201
 int XGBoosterTrainOneIter(
     BoosterHandle handle, DMatrixHandle dtrain, int iter, const char* grad, const char* hess) {
   return call_original<XGBoosterTrainOneIter>(__func__, handle, dtrain, iter, grad, hess);
 }
-#else
-int XGBoosterBoostOneIter(
-    BoosterHandle handle, DMatrixHandle dtrain, float* grad, float* hess, bst_ulong len) {
-  return call_original<XGBoosterBoostOneIter>(__func__, handle, dtrain, grad, hess, len);
-}
-#endif
 
 int XGBoosterPredictFromDMatrix(BoosterHandle handle,
                                 DMatrixHandle dmat,

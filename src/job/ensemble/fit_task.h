@@ -1,7 +1,7 @@
 // The task that runs a whole fit.
 #pragma once
 
-#include "job/execution/kinds.h"
+#include "job/kind_services.h"
 
 namespace gradmill::job {
 

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "job/ensemble/saved_fit.h"
-#include "job/execution/kinds.h"
+#include "job/kind_services.h"
 
 namespace gradmill::job {
 

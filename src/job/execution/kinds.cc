@@ -4,8 +4,12 @@
 
 #include "base/overload.h"
 #include "job/ensemble/ensemble_kind.h"
+#include "job/ensemble/round_merge.h"
+#include "job/ensemble/validation_task.h"
 #include "job/prediction/prediction_kind.h"
 #include "job/rounds/rounds_kind.h"
+#include "job/rounds/sum_task.h"
+#include "job/stage.h"
 #include "job/workflow/workflow_kind.h"
 #include "ml/training/initial_parameters.h"
 #include "model/evaluation/validation_rows.h"
@@ -65,6 +69,13 @@ std::unique_ptr<Kind> make_kind(const Definition& definition,
                            : make_prediction_kind(definition, state);
       }};
   return std::visit(create, definition.specification->plan);
+}
+
+void register_training_stages() {
+  register_stage(kValidationStage, run_validation);
+  register_stage(kSelectionStage, run_selection);
+  register_stage(kMergeStage, run_merge);
+  register_stage(kSumStage, run_sum);
 }
 
 }  // namespace gradmill::job

@@ -2,23 +2,15 @@
 // prediction.
 #pragma once
 
-#include <functional>
 #include <memory>
-#include <stop_token>
 
-#include "job/kind.h"
-#include "job/preparer.h"
-#include "protocol/validation_result.h"
+#include "job/kind_services.h"
 
 namespace gradmill::evaluation {
 class ValidationCacheBudget;
 }
 
 namespace gradmill::job {
-
-/// Validates the weights of a round. Runs in a Computation; a kind's calls never overlap.
-using RoundValidator = std::function<ValidationResult(
-    std::uint32_t round, const Blob& weights, const std::stop_token& stop)>;
 
 /// Returns a validator that caches the job's validation rows within `budget`, which must outlive
 /// it.
@@ -29,22 +21,13 @@ using RoundValidator = std::function<ValidationResult(
 /// Returns the commit that creates a job. Errors of `load`, which provides its inputs, propagate.
 [[nodiscard]] Commit initial_commit(const Definition& definition, const BlobLoader& load);
 
-/// Whether a job hashes its weights after each round. Only nodes and stores need digests.
-enum class WeightDigests { kComputed, kOmitted };
-
-/// What an executor provides to kinds.
-struct KindServices {
-  RoundValidator validate{};             ///< For a RoundsPlan.
-  std::shared_ptr<Preparer> preparer{};  ///< For jobs that read files.
-  WeightDigests digests = WeightDigests::kComputed;
-  /// Whether nodes can exchange payloads through the store. It never affects a result.
-  bool has_direct_transfers = false;
-};
-
 /// Creates the kind that continues from `state`, which includes at least the initial commit. Quick
 /// enough to call under a lock.
 [[nodiscard]] std::unique_ptr<Kind> make_kind(const Definition& definition,
                                               const DurableState& state,
                                               KindServices services);
+
+/// Lets this process run the stages that these kinds create. Thread-safe and idempotent.
+void register_training_stages();
 
 }  // namespace gradmill::job

@@ -8,7 +8,7 @@
 #include <stop_token>
 #include <string>
 
-#include "job/execution/kinds.h"
+#include "job/kind_services.h"
 #include "job/rounds/training_state.h"
 
 namespace gradmill::job {

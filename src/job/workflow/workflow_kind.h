@@ -3,7 +3,7 @@
 
 #include <memory>
 
-#include "job/execution/kinds.h"
+#include "job/kind_services.h"
 
 namespace gradmill::job {
 

@@ -9,19 +9,14 @@
 #include "base/plain_text.h"
 #include "ml/gradient/gradient_kernel.h"
 #include "ml/kernel/kernels.h"
-#include "ml/learners/cnn/cnn_learner.h"
-#include "ml/learners/mlp/mlp_learner.h"
-#include "ml/learners/trees/tree_grower.h"
-#include "ml/learners/trees/tree_learner.h"
 
 namespace gradmill::ml {
 namespace {
 
 struct LearnerRegistry {
   std::mutex mutex;
-  std::map<std::string, LearnerFactory> factories = {{"mlp", &MlpLearner::from_settings},
-                                                     {"trees", &TreeLearner::from_settings},
-                                                     {"cnn", &cnn_learner_from_settings}};
+  std::map<std::string, LearnerFactory> factories;
+  std::map<std::string, LibraryVersion> libraries;
 };
 
 LearnerRegistry& learner_registry() {
@@ -41,13 +36,24 @@ LearnerFactory learner_factory(const std::string& name) {
 
 }  // namespace
 
-void register_learner(const std::string& name, LearnerFactory factory) {
+void register_learner(const std::string& name, LearnerFactory factory, LibraryVersion library) {
   LearnerRegistry& registry = learner_registry();
   const std::lock_guard lock(registry.mutex);
   registry.factories[name] = factory;
+  if (library != nullptr) {
+    registry.libraries[name] = library;
+  }
 }
 
-std::string arithmetic_id() { return kernel_id() + ("+xgboost-" + xgboost_version()); }
+std::string arithmetic_id() {
+  LearnerRegistry& registry = learner_registry();
+  const std::lock_guard lock(registry.mutex);
+  std::string id = kernel_id();
+  for (const auto& [learner, library] : registry.libraries) {
+    id += '+' + library();
+  }
+  return id;
+}
 
 nlohmann::json write_json(const LearnerPtr& learner) {
   return {{"learner", learner->name()}, {"settings", learner->settings()}};

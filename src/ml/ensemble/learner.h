@@ -138,12 +138,16 @@ class Learner {
 /// Creates a learner from untrusted settings. Throws Error(kInvalidInput) or a JSON exception.
 using LearnerFactory = LearnerPtr (*)(const nlohmann::json& settings);
 
-/// Lets jobs have candidates of the algorithm `name`. "mlp", "trees" and "cnn" are built in.
-/// Thread-safe.
-void register_learner(const std::string& name, LearnerFactory factory);
+/// Returns the name and the version of a library that affects a learner's results.
+using LibraryVersion = std::string (*)();
 
-/// Returns kernel_id() and the versions of the libraries that learners use. Processes with equal
-/// IDs give bit-identical results.
+/// Lets jobs have candidates of the algorithm `name`. Thread-safe and idempotent.
+void register_learner(const std::string& name,
+                      LearnerFactory factory,
+                      LibraryVersion library = nullptr);
+
+/// Returns kernel_id() and the versions of the libraries that registered learners use. Processes
+/// with equal IDs give bit-identical results.
 [[nodiscard]] std::string arithmetic_id();
 
 /// Convert a learner to and from {"learner": NAME, "settings": …}; see base/json_codec.h.

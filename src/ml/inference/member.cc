@@ -4,16 +4,13 @@
 #include <mutex>
 
 #include "ml/crosses/cross_tables.h"
-#include "ml/learners/mlp/mlp_member.h"
-#include "ml/learners/trees/tree_member.h"
 
 namespace gradmill::ml {
 namespace {
 
 struct MemberKinds {
   std::mutex mutex;
-  std::map<std::string, MemberKind> by_learner = {{MlpMember::kLearner, &MlpMember::loader},
-                                                  {TreeMember::kLearner, &TreeMember::loader}};
+  std::map<std::string, MemberKind> by_learner;
 };
 
 MemberKinds& member_kinds() {

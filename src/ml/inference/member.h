@@ -171,7 +171,7 @@ using MemberLoader = std::function<MemberPtr(std::span<const Tensor> tensors)>;
 /// Throws Error(kInvalidInput).
 using MemberKind = MemberLoader (*)(const Problem& problem, const MemberSettings& settings);
 
-/// Lets model files have members of `learner`. "mlp" and "trees" are built in. Thread-safe.
+/// Lets model files have members of `learner`. Thread-safe and idempotent.
 void register_member_kind(const std::string& learner, MemberKind kind);
 
 /// Returns the kind registered for `learner`, or null. Thread-safe.

@@ -1,6 +1,7 @@
 #include "model/exchange/model_format.h"
 
 #include <algorithm>
+#include <atomic>
 #include <cstddef>
 #include <string_view>
 #include <vector>
@@ -10,13 +11,20 @@
 #include "base/durable_file.h"
 #include "base/error.h"
 #include "base/mapped_file.h"
-#include "model/onnx/onnx_file.h"
 #include "table/encode/encoder.h"
 
 namespace gradmill::exchange {
 namespace {
 
 constexpr std::size_t kModelBytesMax = std::size_t{1} << 30U;
+
+std::atomic<const ModelExporter*> registered_onnx_exporter = nullptr;
+
+const ModelExporter& onnx_exporter() {
+  const ModelExporter* const exporter = registered_onnx_exporter;
+  require_input(exporter != nullptr, "this program cannot export models to ONNX");
+  return *exporter;
+}
 
 SharedBytes map_model_file(const std::string& path) {
   SharedBytes file = map_file(path);
@@ -45,6 +53,8 @@ formats::ModelFile with_hashed_terms(formats::ModelFile model) {
 
 }  // namespace
 
+void set_onnx_exporter(const ModelExporter* exporter) { registered_onnx_exporter = exporter; }
+
 bool has_model_extension(const std::string& path) {
   return path.ends_with(".safetensors") || path.ends_with(".onnx");
 }
@@ -72,7 +82,7 @@ ModelFormat model_format_of(const std::string& path) {
 
 void check_exportable(const formats::ModelFile& model, const std::string& path) {
   if (model_format_of(path) == ModelFormat::kOnnx) {
-    check_onnx_support(model);
+    onnx_exporter().check(model);
   }
 }
 
@@ -80,7 +90,8 @@ void write_model_file(const std::string& path, const formats::ModelFile& model) 
   const bool is_onnx = model_format_of(path) == ModelFormat::kOnnx;
   std::string start;  // The whole ONNX file, or the header that precedes the tensors.
   try {
-    start = is_onnx ? encode_onnx(model) : formats::encode_model_header(with_hashed_terms(model));
+    start = is_onnx ? onnx_exporter().encode(model)
+                    : formats::encode_model_header(with_hashed_terms(model));
   } catch (const Error& error) {
     throw with_context(path + " cannot be written", error);
   }

@@ -9,6 +9,15 @@ namespace gradmill::exchange {
 
 enum class ModelFormat { kSafetensors, kOnnx };
 
+/// Converts models to a format of other software. Both functions throw Error(kInvalidInput).
+struct ModelExporter {
+  void (*check)(const formats::ModelFile& model);  ///< See check_exportable().
+  std::string (*encode)(const formats::ModelFile& model);
+};
+
+/// Chooses how this process writes .onnx files. `exporter` must never be destroyed. Thread-safe.
+void set_onnx_exporter(const ModelExporter* exporter);
+
 /// Returns whether `path` ends in .safetensors or .onnx.
 [[nodiscard]] bool has_model_extension(const std::string& path);
 

@@ -18,7 +18,7 @@ std::optional<std::string> find_model_file(const std::string& name) {
   if (exists(name) && has_model_extension(name)) {
     return name;
   }
-  const std::string extended = name + ".safetensors";
+  std::string extended = name + ".safetensors";
   if (!exists(name) || !is_gradmill_model(name)) {
     return exists(extended) ? std::optional(extended) : std::nullopt;
   }

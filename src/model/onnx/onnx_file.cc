@@ -17,6 +17,7 @@
 #include "gradmill/options.h"
 #include "ml/learners/mlp/mlp_member.h"
 #include "ml/learners/trees/tree_member.h"
+#include "model/exchange/model_format.h"
 #include "model/formats/stored_model.h"
 #include "model/onnx/onnx_backbone.h"
 #include "model/onnx/onnx_crosses.h"
@@ -230,6 +231,11 @@ std::string encode_onnx(const formats::ModelFile& model) {
   std::string bytes;
   require_input(file.SerializeToString(&bytes), "the model exceeds the ONNX limit of 2 GiB");
   return bytes;
+}
+
+void register_onnx_format() {
+  static constexpr ModelExporter kExporter = {check_onnx_support, encode_onnx};
+  set_onnx_exporter(&kExporter);
 }
 
 }  // namespace gradmill::exchange

@@ -51,4 +51,7 @@ struct GraphInput {
 /// Returns the graph's inputs: one matrix if all columns are numeric, otherwise one per column.
 [[nodiscard]] std::vector<GraphInput> graph_inputs(const table::Encoder& encoder);
 
+/// Lets write_model_file() export to ONNX. Thread-safe and idempotent.
+void register_onnx_format();
+
 }  // namespace gradmill::exchange

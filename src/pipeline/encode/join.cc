@@ -487,7 +487,6 @@ TrainingJob join_with(EncodedTable encoded,
                       const TrainingOptions& options,
                       StageRunner& runner,
                       const EmbeddingOf& embedding_of) {
-  register_join_stages();
   TrainingJob job = Join(encoded, options, runner, embedding_of).run();
   for (const Blob& sums : encoded.cell_sums) {
     job.specification.ensemble()->cell_sums.push_back(sums.ref);

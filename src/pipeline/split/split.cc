@@ -192,7 +192,6 @@ std::optional<PartitionedTable> split_into_ranges(std::span<const std::string> p
                                                   const Manifest& manifest,
                                                   const table::ReadOptions& options,
                                                   StageRunner& runner) {
-  register_split_stages();
   options.reject_explicit({"sheet"}, paths.front());
   std::optional<TableSurvey> survey = survey_files(paths, manifest, options, runner);
   return survey ? std::optional(

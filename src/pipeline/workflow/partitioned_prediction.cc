@@ -390,7 +390,6 @@ void register_prediction_stages() {
 }
 
 void predict_partitions(const PredictionPlan& plan, StageRunner& runner, job::WorkflowStep& step) {
-  register_prediction_stages();
   PredictRequest request = {PredictionSource::decode(*runner.load(plan.source.value()).bytes),
                             plan.labelled};
   Manifest input = std::exchange(request.options.input, {});

@@ -151,7 +151,6 @@ std::string encode_stage(const job::StageInput& input) {
 class TableWorkflow {
  public:
   TableWorkflow(const TableSource& source, StageRunner& runner) : source_(source), runner_(runner) {
-    register_table_stages();
     if (manifest_.has_appended_weights) {
       request_.columns.weight = kAppendedWeightColumn;
     }

@@ -1,2 +1,3 @@
-gradmill_sources(gradmill_model_server_all
-  SOURCES local_host.cc model_document.cc model_server.cc model_source.cc server_routes.cc)
+gradmill_library(
+  USES serving/rest
+  COLD local_host.cc model_document.cc model_server.cc model_source.cc server_routes.cc)

@@ -1,3 +1,11 @@
+gradmill_library(
+  USES model/onnx pipeline net/http
+  LINK gradmill_wire_types PkgConfig::Prometheus PkgConfig::Sodium PkgConfig::Thrift ZLIB::ZLIB
+  HOT json_body.cc route.cc router.cc source_check.cc status.cc inference/inference_request.cc
+      inference/input_metrics.cc inference/item_rows.cc inference/json_rows.cc inference/open_inference.cc
+      inference/predictions.cc inference/request_metrics.cc inference/table_model.cc inference/tensor_rows.cc
+  COLD openapi.cc option_fields.cc static_files.cc)
+
 # Embeds the web UI from scripts/build-page, the schemas that the IDL cannot express, and the sample data.
 set(files app.css app.js docs.html docs.js icon.svg index.html served.html swagger-ui.css swagger-ui.js)
 list(TRANSFORM files PREPEND "${PROJECT_SOURCE_DIR}/web/dist/")
@@ -16,13 +24,5 @@ foreach(file IN LISTS files)
 endforeach()
 configure_file(embedded.cc.in embedded.cc @ONLY)
 set_source_files_properties("${CMAKE_CURRENT_BINARY_DIR}/embedded.cc" PROPERTIES OBJECT_DEPENDS "${files}")
-add_library(gradmill_page STATIC "${CMAKE_CURRENT_BINARY_DIR}/embedded.cc")
-target_link_libraries(gradmill_page PRIVATE gradmill_options)
-set_target_properties(gradmill_page PROPERTIES CXX_COMPILER_LAUNCHER "")  # ccache does not see the embedded files.
-
-gradmill_sources(gradmill_rest_routes
-  SOURCES json_body.cc route.cc router.cc source_check.cc status.cc inference/inference_request.cc
-          inference/item_rows.cc inference/json_rows.cc inference/open_inference.cc inference/predictions.cc
-          inference/input_metrics.cc inference/request_metrics.cc inference/table_model.cc inference/tensor_rows.cc
-  LINK PkgConfig::Prometheus PkgConfig::Sodium)
-gradmill_sources(gradmill_rest_documents SOURCES openapi.cc option_fields.cc static_files.cc LINK gradmill_page)
+target_sources(gradmill_serving_rest PRIVATE "${CMAKE_CURRENT_BINARY_DIR}/embedded.cc")
+set_target_properties(gradmill_serving_rest PROPERTIES CXX_COMPILER_LAUNCHER "")  # ccache does not see the embedded files.

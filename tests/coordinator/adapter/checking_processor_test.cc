@@ -10,6 +10,8 @@
 #include <thrift/protocol/TBinaryProtocol.h>
 #include <thrift/transport/TBufferTransports.h>
 
+#include "support/paths.h"
+
 namespace gradmill::coordinator {
 namespace {
 
@@ -41,7 +43,7 @@ int response_field(apache::thrift::TProcessor& processor, const std::string& cal
 TEST(CheckingProcessor, ReportsOverloadWithTheFieldIdOfEachCall) {
   ByteBudget none(0);
   const auto processor = make_checking_processor(std::make_shared<OpenHandler>(), none);
-  std::ifstream file(GRADMILL_IDL "/coordinator.thrift");
+  std::ifstream file(source_path("thrift/coordinator.thrift"));
   const std::string idl(std::istreambuf_iterator<char>(file), {});
   const std::string service = idl.substr(idl.find("\nservice "));
   const std::regex call(R"((\w+)\(1: [\w.]+ request\)[^)]*(\d): common\.Unavailable)");

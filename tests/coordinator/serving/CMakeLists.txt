@@ -1,3 +1,2 @@
-gradmill_test(serving_test unit
-  SOURCES batch_queue_test.cc node_pool_test.cc remote_predictor_test.cc
-  LINK gradmill_coordinator)
+gradmill_library_test(
+  SOURCES batch_queue_test.cc node_pool_test.cc remote_predictor_test.cc)

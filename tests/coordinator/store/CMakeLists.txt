@@ -5,8 +5,8 @@ if(NOT only_threads)
   list(APPEND sources backup_test.cc blobs_test.cc codec_test.cc contract_test.cc full_disk_test.cc
                       files_test.cc lease_test.cc refusal_test.cc)
 endif()
-gradmill_test(coordinator_store_test unit SOURCES ${sources} LINK gradmill_coordinator gradmill_test_mounts)
-target_compile_definitions(coordinator_store_test PRIVATE GRADMILL_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
+gradmill_library_test(SOURCES ${sources} SWEEPS *CorruptBackup.WithAFlippedBit*
+                      LINK gradmill_coordinator_service gradmill_test_mounts)
 
 function(gradmill_store_test name filter)
   add_test(NAME ${configuration}.store.${name}
@@ -16,4 +16,4 @@ endfunction()
 
 gradmill_store_test(postgresql */postgresql_directory --postgresql)
 gradmill_store_test(s3 */*_s3 --postgresql --s3)
-gradmill_suite(storage TESTS ${configuration}.store.s3)
+gradmill_suite(faults storage NEEDS seaweedfs TESTS ${configuration}.store.s3)

@@ -4,6 +4,7 @@
 #include "coordinator/store/backup.h"
 #include "coordinator/store/blob_parts.h"
 #include "coordinator/store/fixture.h"
+#include "support/paths.h"
 
 namespace gradmill::coordinator::storage {
 namespace {
@@ -100,8 +101,7 @@ TEST_P(StoreContract, AnUploadOfANodeReplacesOnlyACorruptBlob) {
 
 /// Returns versions that differ only in one weight of their head.
 ModelAdded head_on_backbone(std::uint32_t version) {
-  std::string bytes =
-      file_content(GRADMILL_SOURCE_DIR "/tests/data/models-0.3/images-head.safetensors");
+  std::string bytes = file_content(source_path("tests/data/models-0.3/images-head.safetensors"));
   bytes[split_blob(make_blob(bytes)).at(0).ref.bytes - sizeof(float)] = static_cast<char>(version);
   ModelAdded record = registered("heads", version);
   record.file = make_blob(bytes);

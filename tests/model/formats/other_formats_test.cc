@@ -10,6 +10,7 @@
 #include "base/json_text.h"
 #include "model/formats/error_of.h"
 #include "model/formats/small_model.h"
+#include "support/paths.h"
 
 namespace gradmill::formats {
 namespace {
@@ -33,7 +34,7 @@ std::string metadata_error(const ModelFile& model, const TextMap& metadata) {
 }
 
 TEST(OtherFormats, FilesOfThePreviousReleaseKeepTheirTensors) {
-  const auto data = std::filesystem::path(GRADMILL_SOURCE_DIR) / "tests/data/models-0.3";
+  const auto data = std::filesystem::path(source_path("tests/data/models-0.3"));
   int files = 0;
   for (const auto& entry : std::filesystem::recursive_directory_iterator(data)) {
     if (entry.path().extension() != ".safetensors") {
@@ -51,8 +52,8 @@ TEST(OtherFormats, FilesOfThePreviousReleaseKeepTheirTensors) {
 }
 
 TEST(OtherFormats, VerifiesTheWeightsOfAFileWithoutAChecksum) {
-  std::string bytes = read_file(
-      GRADMILL_SOURCE_DIR "/tests/data/models-0.3/parcels-regressor.safetensors", 1 << 24);
+  std::string bytes =
+      read_file(source_path("tests/data/models-0.3/parcels-regressor.safetensors"), 1 << 24);
   bytes[bytes.size() - 4] ^= 1;
   EXPECT_EQ(error_of([&] { return decode_model(bytes, "m"); }),
             "m: is damaged or truncated: its weights do not match its parameters_sha256; replace "

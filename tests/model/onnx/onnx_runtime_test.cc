@@ -15,6 +15,7 @@
 #include "ml/learners/mlp/mlp_member.h"
 #include "ml/parameter_bytes.h"
 #include "model/onnx/onnx_file.h"
+#include "support/paths.h"
 #include "table/date_text.h"
 #include "table/encode/encoder.h"
 #include "table/table_file.h"
@@ -158,7 +159,7 @@ std::string compare(table::Table data, const Trial& trial) {
   const table::TableFile model_file(bytes);
   const table::TableFile case_file(expected.dump());
   const std::string command =
-      "cd '" GRADMILL_SOURCE_DIR
+      "cd '" + source_path("") +
       "' && NODE_PATH=build/onnxruntime/node_modules node tests/model/onnx/run_onnx.js '" +
       model_file.path() + "' '" + case_file.path() + "'";
   // NOLINTNEXTLINE(concurrency-mt-unsafe): the test has one thread.
@@ -276,8 +277,7 @@ TEST(OnnxRuntime, NeedsFewNodesForManyColumns) {
 
 TEST(OnnxRuntime, MatchesNativePredictionsOnEachTestTable) {
   int tables = 0;
-  for (const auto& entry :
-       std::filesystem::directory_iterator(GRADMILL_SOURCE_DIR "/tests/data/tables")) {
+  for (const auto& entry : std::filesystem::directory_iterator(source_path("tests/data/tables"))) {
     const std::string path = entry.path();
     // Skip the directory's documentation, its generator script and the Excel workbook.
     if (!path.ends_with(".md") && !path.ends_with(".sh") && !path.ends_with(".xlsx")) {

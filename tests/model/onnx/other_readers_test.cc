@@ -5,13 +5,14 @@
 #include <cstddef>
 #include <cstdint>
 #include <cstdlib>
-#include <filesystem>
+#include <cstring>
+#include <numeric>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include <fmt/format.h>
 #include <gtest/gtest.h>
-#include <opencv2/dnn.hpp>
 
 #include "base/durable_file.h"
 #include "ml/inference/predictor.h"
@@ -23,6 +24,8 @@
 #include "model/exchange/model_format.h"
 #include "model/formats/small_model.h"
 #include "model/onnx/onnx_file.h"
+#include "support/paths.h"
+#include "table/table_file.h"
 
 namespace gradmill::exchange {
 namespace {
@@ -39,7 +42,7 @@ const std::vector<ml::Shard>& letters() {
     names.emplace_back("validate_letters.txt");
     std::vector<ml::Shard> read;
     for (const std::string& name : names) {
-      const std::string path = std::string(GRADMILL_SOURCE_DIR "/data/letters/") + name;
+      const std::string path = source_path("data/letters/") + name;
       read.push_back(ml::read_letters(path));
     }
     return read;
@@ -81,26 +84,43 @@ ModelFile trained(const ml::TrainingConfig& rule) {
   return model;
 }
 
-/// Returns the shard's raw features as an OpenCV matrix.
-cv::Mat rows_of(const ml::Shard& shard) {
-  cv::Mat rows(static_cast<int>(shard.rows), static_cast<int>(shard.features), CV_32F);
+/// Returns the output `name` that OpenCV computes from the shard's raw features, row by row.
+std::vector<float> opencv_outputs(const std::string& onnx,
+                                  const std::string& name,
+                                  const ml::Shard& shard) {
+  std::vector<float> rows;
   for (std::uint32_t row = 0; row < shard.rows; ++row) {
     for (std::uint32_t column = 0; column < shard.features; ++column) {
-      rows.at<float>(static_cast<int>(row), static_cast<int>(column)) = shard.value(row, column);
+      rows.push_back(shard.value(row, column));
     }
   }
-  return rows;
+  const table::TableFile model(onnx);
+  const table::TableFile input(
+      {reinterpret_cast<const char*>(rows.data()), rows.size() * sizeof(float)});
+  const table::TableFile output("");
+  const std::string command = fmt::format(
+      "cd '{}' && build/opencv/bin/python tests/model/onnx/run_opencv.py '{}' {} {} '{}' '{}'",
+      source_path(""),
+      model.path(),
+      name,
+      shard.features,
+      input.path(),
+      output.path());
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): the test has one thread.
+  EXPECT_EQ(std::system(command.c_str()), 0);
+  const std::string bytes = read_file(output.path(), 1U << 24U);
+  std::vector<float> outputs(bytes.size() / sizeof(float));
+  std::memcpy(outputs.data(), bytes.data(), bytes.size());
+  return outputs;
 }
 
 /// Returns `shard` with each label replaced by the row's most probable class.
-ml::Shard labelled(ml::Shard shard, const cv::Mat& probabilities) {
-  EXPECT_EQ(probabilities.rows, static_cast<int>(shard.rows));
-  EXPECT_EQ(probabilities.cols, 26);
-  for (int row = 0; row < probabilities.rows; ++row) {
-    const float* const first = probabilities.ptr<float>(row);
-    EXPECT_NEAR(cv::sum(probabilities.row(row))[0], 1, 1e-5);
-    shard.labels.at(static_cast<std::size_t>(row)) =
-        static_cast<std::uint16_t>(std::max_element(first, first + 26) - first);
+ml::Shard labelled(ml::Shard shard, const std::vector<float>& probabilities) {
+  EXPECT_EQ(probabilities.size(), std::size_t{shard.rows} * 26);
+  for (std::size_t row = 0; row < probabilities.size() / 26; ++row) {
+    const float* const first = &probabilities[row * 26];
+    EXPECT_NEAR(std::accumulate(first, first + 26, 0.0), 1, 1e-5);
+    shard.labels.at(row) = static_cast<std::uint16_t>(std::max_element(first, first + 26) - first);
   }
   shard.classes = 26;
   return shard;
@@ -110,14 +130,11 @@ ml::Shard labelled(ml::Shard shard, const cv::Mat& probabilities) {
 void expect_same_classes(const ml::TrainingConfig& rule, double errors_max) {
   const ModelFile model = trained(rule);
   const std::string file = encode_onnx(model);
-  cv::dnn::Net network = cv::dnn::readNetFromONNX(file.data(), file.size());
-  EXPECT_EQ(network.getUnconnectedOutLayersNames(), std::vector<cv::String>{"probabilities"});
   ml::Evaluator evaluator(rule, parameters_of(model), 1);
   double errors = 0;
   double differences = 0;
   for (const ml::Shard& shard : letters()) {
-    network.setInput(rows_of(shard), "features");
-    const ml::Shard theirs = labelled(shard, network.forward("probabilities"));
+    const ml::Shard theirs = labelled(shard, opencv_outputs(file, "probabilities", shard));
     differences += ml::errors_of(evaluator.evaluate(ml::prepare_samples(theirs, rule)));
     errors += ml::errors_of(evaluator.evaluate(ml::prepare_samples(shard, rule)));
   }
@@ -134,17 +151,15 @@ TEST(OpenCv, PredictsTheSameRegressionValues) {
   rule.standardization.deviation.assign(18, 7);
   const ModelFile model = mlp_model(rule, ml::initial_parameter_bytes(rule));
   const std::string file = encode_onnx(model);
-  cv::dnn::Net network = cv::dnn::readNetFromONNX(file.data(), file.size());
   const ml::Shard shard = letters().front();
-  network.setInput(rows_of(shard), "features");
-  const cv::Mat theirs = network.forward("predictions");
+  const std::vector<float> theirs = opencv_outputs(file, "predictions", shard);
   ml::Predictor predictor(model.problem, model.members);
   std::vector<double> ours(std::size_t{shard.rows} * 2);
   predictor.predict_outputs(
       {shard.rows, 16, std::get<std::vector<std::uint8_t>>(shard.values).data()}, ours.data());
   for (std::uint32_t row = 0; row < shard.rows; ++row) {
-    for (int k = 0; k < 2; ++k) {
-      ASSERT_NEAR(theirs.at<float>(static_cast<int>(row), k), ours[2 * row + k], 1e-3);
+    for (std::uint32_t k = 0; k < 2; ++k) {
+      ASSERT_NEAR(theirs.at(2 * row + k), ours[2 * row + k], 1e-3);
     }
   }
 }

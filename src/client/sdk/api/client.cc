@@ -7,6 +7,7 @@
 #include <wire/web_types.h>
 
 #include "api/api_access.h"
+#include "api/composition.h"
 #include "base/staging_directory.h"
 #include "client/sdk/api/remote_job.h"
 #include "client/sdk/api/session.h"
@@ -58,6 +59,7 @@ std::string own_coordinator() {
 }
 
 Client::Client(ClientOptions options) : options_(std::move(options)) {
+  pipeline::register_engine();
   if (options_.coordinators.empty()) {
     options_.coordinators = login_coordinators();
   }

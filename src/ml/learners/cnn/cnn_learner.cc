@@ -108,10 +108,12 @@ LearnerPtr make_cnn_learner(const CnnConfig& config) {
   return std::make_shared<const CnnLearner>(config);
 }
 
-LearnerPtr cnn_learner_from_settings(const nlohmann::json& settings) {
-  CnnConfig config = {.mean = {}, .deviation = {}};
-  JsonMapping::read(settings, config);
-  return make_cnn_learner(config);
+void register_cnn_learner() {
+  register_learner("cnn", [](const nlohmann::json& settings) {
+    CnnConfig config = {.mean = {}, .deviation = {}};
+    JsonMapping::read(settings, config);
+    return make_cnn_learner(config);
+  });
 }
 
 }  // namespace gradmill::ml

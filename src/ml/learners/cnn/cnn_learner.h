@@ -12,7 +12,7 @@ namespace gradmill::ml {
 /// runtime. Throws Error(kInvalidInput) for an invalid `config`.
 [[nodiscard]] LearnerPtr make_cnn_learner(const CnnConfig& config);
 
-/// The LearnerFactory of "cnn".
-[[nodiscard]] LearnerPtr cnn_learner_from_settings(const nlohmann::json& settings);
+/// Lets jobs train convolutional networks, whose members are MLPs. Thread-safe and idempotent.
+void register_cnn_learner();
 
 }  // namespace gradmill::ml

@@ -143,4 +143,9 @@ Portfolio mlp_portfolio(std::span<const TrainingConfig> configs) {
   return portfolio;
 }
 
+void register_mlp_learner() {
+  register_learner(MlpMember::kLearner, &MlpLearner::from_settings);
+  register_member_kind(MlpMember::kLearner, &MlpMember::loader);
+}
+
 }  // namespace gradmill::ml

@@ -49,4 +49,7 @@ class MlpLearner final : public Learner {
 /// Returns a portfolio of MLPs, with the seed of the first. Throws like check_config().
 [[nodiscard]] Portfolio mlp_portfolio(std::span<const TrainingConfig> configs);
 
+/// Lets jobs train MLPs, and model files contain them. Thread-safe and idempotent.
+void register_mlp_learner();
+
 }  // namespace gradmill::ml

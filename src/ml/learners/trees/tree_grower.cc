@@ -7,7 +7,6 @@
 #include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
 #include <xgboost/c_api.h>
-#include <xgboost/version_config.h>
 
 #include "base/error.h"
 #include "ml/numerics/bin_thresholds.h"
@@ -155,21 +154,12 @@ void TreeGrower::restart(const TreeConfig& config, std::uint32_t seed) {
 }
 
 void TreeGrower::grow(std::span<float> gradients, std::span<float> hessians) {
-#if XGBOOST_VER_MAJOR * 100 + XGBOOST_VER_MINOR >= 201
   call_xgboost(XGBoosterTrainOneIter,
                booster_.get(),
                matrix_.get(),
                /*iter=*/0,
                array_interface(gradients, trees_per_round_).c_str(),
                array_interface(hessians, trees_per_round_).c_str());
-#else
-  call_xgboost(XGBoosterBoostOneIter,
-               booster_.get(),
-               matrix_.get(),
-               gradients.data(),
-               hessians.data(),
-               gradients.size());
-#endif
 }
 
 std::span<const float> TreeGrower::sums() {

@@ -8,6 +8,7 @@
 #include "ml/config/config_fields.h"
 #include "ml/inference/latency.h"
 #include "ml/learners/trees/boosting.h"
+#include "ml/learners/trees/tree_grower.h"
 #include "ml/learners/trees/tree_inputs.h"
 #include "ml/learners/trees/tree_member.h"
 #include "ml/learners/trees/tree_messages.h"
@@ -177,6 +178,13 @@ MemberPtr TreeLearner::member(std::string_view parameters, double inverse_temper
   }
   return std::make_shared<const TreeMember>(
       TreeMember::Spec{config_.inputs, config_.output, config_.depth}, std::move(fitted));
+}
+
+void register_tree_learner() {
+  register_learner(TreeMember::kLearner, &TreeLearner::from_settings, [] {
+    return "xgboost-" + xgboost_version();
+  });
+  register_member_kind(TreeMember::kLearner, &TreeMember::loader);
 }
 
 }  // namespace gradmill::ml

@@ -38,4 +38,7 @@ class TreeLearner final : public Learner {
   TreeConfig config_;
 };
 
+/// Lets jobs train boosted trees, and model files contain them. Thread-safe and idempotent.
+void register_tree_learner();
+
 }  // namespace gradmill::ml

@@ -1,4 +1,4 @@
-// The logic around the deep learning library. The suite `finetune` tests it with PyTorch.
+// The logic around the deep learning library. The suite `integrations` tests it with PyTorch.
 #include <cmath>
 
 #include <gmock/gmock.h>
@@ -281,9 +281,11 @@ TEST_F(Cnn, ACancelledFitCanReturnItsBestEpoch) {
 
 TEST_F(Cnn, SettingsNameOnlyListedArchitectures) {
   nlohmann::json settings = make_cnn_learner(config)->settings();
-  EXPECT_EQ(cnn_learner_from_settings(settings)->settings(), settings);
+  LearnerPtr learner;
+  read_json({{"learner", "cnn"}, {"settings", settings}}, learner);
+  EXPECT_EQ(learner->settings(), settings);
   settings["architecture"] = "hf-hub:timm/resnet18";
-  EXPECT_THROW(static_cast<void>(cnn_learner_from_settings(settings)), Error);
+  EXPECT_THROW(read_json({{"learner", "cnn"}, {"settings", settings}}, learner), Error);
 }
 
 TEST_F(Cnn, NoBatchHasOneImage) {

@@ -14,6 +14,7 @@
 #include "ml/inputs/input_relevance.h"
 #include "ml/parameter_bytes.h"
 #include "ml/train_shard.h"
+#include "support/paths.h"
 
 namespace gradmill::ml {
 namespace {
@@ -100,7 +101,7 @@ TEST(PeriodicEmbeddings, HaveTheGradientOfPyTorch) {
   }
   const std::vector<double> delta = parameters_from<double>(
       train_shard(rule, prepare_samples(shard, rule), bytes_from<double>(start), {}, 1, {}).delta);
-  std::ifstream gradients(GRADMILL_SOURCE_DIR "/tests/data/periodic_gradients.txt");
+  std::ifstream gradients(source_path("tests/data/periodic_gradients.txt"));
   for (std::size_t k = 0; k < delta.size(); ++k) {
     double gradient = 0;
     ASSERT_TRUE(gradients >> gradient);

@@ -174,14 +174,10 @@ TEST_P(BoostedTrees, ResumeOnAnyThreadWithTheSameResult) {
 }
 
 TEST_P(BoostedTrees, TrainToAKnownChecksum) {
-  const std::map<std::string, std::map<std::uint32_t, std::uint64_t>> known = {
-      {"1.7.4", {{0, 6514186164804635808U}, {2, 7883855922584487725U}, {3, 7638959940434417058U}}},
-      {"3.4.2",
-       {{0, 3155216970592237649U}, {2, 6263829067395887425U}, {3, 17190112944545747545U}}}};
-  if (!known.contains(xgboost_version())) {
-    GTEST_SKIP() << "no checksums are recorded for XGBoost " << xgboost_version();
-  }
-  EXPECT_EQ(checksum(fit().training.delta), known.at(xgboost_version()).at(GetParam()));
+  const std::map<std::uint32_t, std::uint64_t> known = {
+      {0, 3155216970592237649U}, {2, 6263829067395887425U}, {3, 17190112944545747545U}};
+  EXPECT_EQ(checksum(fit().training.delta), known.at(GetParam()))
+      << "XGBoost " << xgboost_version();
 }
 
 TEST_P(BoostedTrees, HeldOutLabelsDoNotReachTheTrees) {

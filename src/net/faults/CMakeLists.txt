@@ -1,2 +1,0 @@
-gradmill_sources(gradmill_common_wire
-  SOURCES corruption.cc fault_injector.cc)

@@ -1,0 +1,2 @@
+gradmill_library_test(
+  SOURCES preparations_test.cc)

@@ -1,0 +1,2 @@
+gradmill_library_test(
+  SOURCES compact_test.cc predictor_test.cc)

@@ -1,0 +1,2 @@
+gradmill_library_test(
+  SOURCES known_checksums_test.cc)

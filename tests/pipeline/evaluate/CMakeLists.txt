@@ -1,0 +1,2 @@
+gradmill_library_test(
+  SOURCES promotion_test.cc)

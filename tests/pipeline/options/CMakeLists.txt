@@ -1,0 +1,2 @@
+gradmill_library_test(
+  SOURCES option_table_test.cc preset_test.cc)

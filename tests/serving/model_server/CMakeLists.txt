@@ -1,0 +1,2 @@
+gradmill_library_test(
+  SOURCES model_source_test.cc)

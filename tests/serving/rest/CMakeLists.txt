@@ -1,0 +1,2 @@
+gradmill_library_test(
+  SOURCES router_test.cc)
