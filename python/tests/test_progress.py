@@ -26,7 +26,7 @@ AutoClassifier().fit(*datasets.load_{table}(return_X_y=True))
 def test_the_defaults_train_in_a_terminal(table, tmp_path):
     (tmp_path / "train.py").write_text(DEFAULTS.format(table=table))
     with closing(Terminal(tmp_path, dict(os.environ))) as terminal:
-        output = terminal.run(f"{sys.executable} train.py")
+        output = terminal.run(f'"{sys.executable}" train.py')
     percentages = [int(number) for number in re.findall(r"(\d+)%\|", output)]
     assert percentages == sorted(percentages)
     assert 0 < percentages[-1] <= 100

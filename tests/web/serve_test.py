@@ -248,7 +248,7 @@ class Serve(Case):
     def test_logs_the_cause_of_a_failure(self):
         self.enable_pretrained()
         python = self.folder / "python"
-        python.write_text(f'#!/bin/sh\nexec {os.environ["GRADMILL_PYTHON"]} "$@"\n')
+        python.write_text(f'#!/bin/sh\nexec "{os.environ["GRADMILL_PYTHON"]}" "$@"\n')
         python.chmod(0o755)
         os.environ["GRADMILL_PYTHON"] = str(python)
         server = self.serve(model="image")
