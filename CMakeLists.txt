@@ -32,6 +32,8 @@ block()
   set(CMAKE_CXX_VISIBILITY_PRESET hidden)
   set(CMAKE_VISIBILITY_INLINES_HIDDEN ON)
   string(APPEND CMAKE_CXX_FLAGS " -fno-semantic-interposition")
+  # The linker can then leave out what a program does not use of a library.
+  string(APPEND CMAKE_CXX_FLAGS " -ffunction-sections -fdata-sections")
   add_subdirectory(thrift)
   add_subdirectory(src)
   include(Package)

@@ -60,7 +60,7 @@ endfunction()
 
 # gradmill_library(USES FOLDER… LINK TARGET… NUMERIC SOURCE… HOT SOURCE… WARM SOURCE… COLD SOURCE…): declares the library
 # of the current folder. Its files may include the libraries that it USES, directly or not, and the packages that it
-# LINKs; tests/layering.py checks that. The sources of each level form the object library LIBRARY.LEVEL.
+# LINKs; tests/lint/layering.py checks that. The sources of each level form the object library LIBRARY.LEVEL.
 function(gradmill_library)
   set(levels NUMERIC HOT WARM COLD)
   cmake_parse_arguments(ARG "" "" "USES;LINK;${levels}" ${ARGN})

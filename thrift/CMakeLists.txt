@@ -60,8 +60,7 @@ endfunction()
 add_library(gradmill_wire_types STATIC "${description}")
 target_include_directories(gradmill_wire_types SYSTEM PUBLIC "${generated}" "${generated}/wire")
 target_link_libraries(gradmill_wire_types PUBLIC PkgConfig::Thrift Threads::Threads PRIVATE gradmill_options)
-# With a section per function, the linker leaves out the messages that a program never uses.
-target_compile_options(gradmill_wire_types PRIVATE -w -ffunction-sections -fdata-sections)
+target_compile_options(gradmill_wire_types PRIVATE -w)
 # Every online prediction calls a node, so that service and its types are hot.
 gradmill_wire_unit(node SOURCES common_constants common_types node_types NodeService)
 gradmill_wire_unit(types SOURCES client_types coordinator_types files_types web_types FLAGS ${GRADMILL_COLD_FLAGS})

@@ -39,7 +39,7 @@ gradmill_pytest(finetune 2400 python/tests/finetune/jobs.py)
 gradmill_suite(integrations finetune NEEDS debian/dataset-fashion-mnist peers TESTS python.finetune)
 
 gradmill_pytest(spark_ray 1200 python/tests/spark_ray/guide.py)
-gradmill_suite(integrations spark-ray NEEDS debian/default-jre-headless spark-ray TESTS python.spark_ray)
+gradmill_suite(integrations spark-ray NEEDS debian/default-jre-headless debian/iproute2 spark-ray TESTS python.spark_ray)
 
 add_test(NAME python.heic COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/heic.sh")
 gradmill_suite(integrations extras TESTS python.heic)

@@ -4,4 +4,3 @@ gradmill_library(
   HOT description.cc diagnostic_convert.cc fault_convert.cc file_convert.cc garbage_convert.cc hello.cc input_convert.cc
       job_convert.cc json.cc leaderboard_convert.cc node_address.cc node_convert.cc prediction_convert.cc
       promotion_convert.cc scheduling_convert.cc schema_convert.cc status_convert.cc task_convert.cc wire_convert.cc)
-target_compile_options(gradmill_wire.HOT PRIVATE -ffunction-sections -fdata-sections)  # See thrift/CMakeLists.txt.

@@ -186,6 +186,14 @@ def test_checkouts_share_the_cache_and_survive_its_removal(tmp_path):
     assert "installing" in second.install()
 
 
+def test_only_conda_is_a_toolchain(tmp_path):
+    checkout = Checkout(tmp_path / "gradmill")
+    result = checkout.run("scripts/quickstart", "--toolchain", "debian")
+    assert result.returncode == 2 and "omit --toolchain" in result.stderr
+    checkout.environment["GRADMILL_TOOLCHAIN"] = "conda"
+    checkout.install()
+
+
 def test_a_moved_checkout(tmp_path):
     checkout = Checkout(tmp_path / "first")
     checkout.install()

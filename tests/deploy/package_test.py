@@ -43,6 +43,14 @@ def test_passes_lintian(deb):
     run(["lintian", "--fail-on=error,warning", "--suppress-tags=initial-upload-closes-no-bugs", deb])
 
 
+def test_trains_the_model_of_the_source_build(machine, programs, tmp_path):
+    """The default model has trees, so it depends on the version of XGBoost."""
+    train = "gradmill samples >&2 && gradmill train data/penguins/penguins.csv --local --format json"
+    packaged = machine.shell(f"cd $(mktemp -d) && {train}")
+    built = run(["sh", "-c", f'PATH="$0:$PATH" && {train}', programs], cwd=tmp_path, timeout=300)
+    assert json.loads(packaged)["parameters_sha256"] == json.loads(built)["parameters_sha256"]
+
+
 def test_installs_commands_pages_and_completions(machine):
     files = [Path(line) for line in machine.shell("dpkg --listfiles gradmill").splitlines()]
     assert sorted(path.name for path in files if path.parent.name == "bin") == COMMANDS

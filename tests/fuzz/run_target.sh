@@ -17,8 +17,8 @@ if [[ $target == *_processor_fuzz ]]; then
 fi
 
 # The quarantine is small because the memory limit applies to the whole process.
-export ASAN_OPTIONS=quarantine_size_mb=16
-export UBSAN_OPTIONS=print_stacktrace=1
+export ASAN_OPTIONS=quarantine_size_mb=16:allow_addr2line=1
+export UBSAN_OPTIONS=print_stacktrace=1:allow_addr2line=1
 exec "$target" -seed=1 -max_total_time="$seconds" -max_len=4096 -timeout=20 \
   -rss_limit_mb=512 -malloc_limit_mb=64 -entropic_scale_per_exec_time=1 \
   -detect_leaks="$check_each_input" -print_final_stats=1 -artifact_prefix="$work/" \

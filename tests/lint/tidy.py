@@ -10,10 +10,12 @@ into the headers that they share.
 """
 
 import concurrent.futures
+import hashlib
 import json
 import os
 import re
 import shlex
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -64,25 +66,49 @@ def group(files: list[Path], build: Path) -> dict[tuple[str, ...], list[Path]]:
     return groups
 
 
+def record_of(command: list[str], source: str, options: list[str]) -> Path:
+    """Returns the file in the shared cache that says that any checkout has passed this check."""
+    preprocess = ["clang++-22", "-E", "-frewrite-includes", "-x", "c++", "-", *options]
+    text = subprocess.run(preprocess, input=source.encode(), capture_output=True, check=False)
+    tool = os.path.realpath(shutil.which(command[0]) or "")
+    inputs = repr([tool, command, options, text.returncode]).encode() + text.stdout
+    digest = hashlib.sha256(inputs.replace(bytes(Path.cwd()), b""))
+    digest.update(Path(".clang-tidy").read_bytes())  # The settings of a folder inherit these.
+    return Path("build/shared/clang-tidy", digest.hexdigest())
+
+
 def is_clean(files: list[Path], options: list[str], has_line_filter: bool) -> bool:
     """Runs clang-tidy on the files as one unit, and prints its findings."""
     checks = "-bugprone-suspicious-include"
     if not os.environ.get("GRADMILL_FULL"):
         checks += ",-clang-analyzer-*"
-    command = ["clang-tidy-22", "--quiet", "--config-file=.clang-tidy", f"--checks={checks}"]
+    command = ["clang-tidy-22", "--quiet", f"--checks={checks}"]
     if has_line_filter:
         command.append("--line-filter=" + json.dumps([{"name": str(file)} for file in files]))
-    with tempfile.NamedTemporaryFile("w", suffix=".cc") as unit:
-        unit.write("".join(f'#include "{file}"\n' for file in files))
+    # The settings are those of the nearest folder above all the files.
+    common = Path(os.path.commonpath([file.parent for file in files]))
+    candidates = (folder / ".clang-tidy" for folder in (common, *common.parents))
+    settings = next(path for path in candidates if path.exists())
+    command.append(f"--config={settings.read_text()}")
+    source = "".join(f'#include "{file}"\n' for file in files)
+    options = [*options, "-Wno-unknown-warning-option"]
+    record = record_of(command, source, options)
+    if record.exists():
+        return True
+    with tempfile.NamedTemporaryFile("w", suffix=".cc", dir="build") as unit:
+        unit.write(source)
         unit.flush()
         done = subprocess.run(
-            [*command, unit.name, "--", *options, "-Wno-unknown-warning-option"],
+            [*command, unit.name, "--", *options],
             stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT,
             text=True,
             check=False,
         )
     print(re.sub(r"(?m)^\d+ warnings? generated\.\n", "", done.stdout), end="")
+    if done.returncode == 0:
+        record.parent.mkdir(parents=True, exist_ok=True)
+        record.touch()
     return done.returncode == 0
 
 

@@ -28,9 +28,10 @@ Ended Unprivileged::run(const std::string& program,
     // The libraries may be in root's home directory, which a path through /proc bypasses.
     words = {"/bin/sh",
              "-c",
-             "exec 9<\"$0\" && LD_LIBRARY_PATH=/proc/self/fd/9 exec setpriv --reuid=65534 "
-             "--regid=65534 --clear-groups \"$@\"",
-             source_path("build/conda/lib")};
+             "exec 8<\"$0/conda/lib\" 9<\"$0/conda-tests/lib\" && "
+             "LD_LIBRARY_PATH=/proc/self/fd/8:/proc/self/fd/9 "
+             "exec setpriv --reuid=65534 --regid=65534 --clear-groups \"$@\"",
+             source_path("build")};
   }
   words.push_back(programs_.path(program));
   fs::copy_file(build_path("bin/") + program, words.back(), fs::copy_options::overwrite_existing);

@@ -30,6 +30,11 @@ if(thousands IN_LIST files)  # Its thousands of commits and those of other tests
 endif()
 
 if(configuration STREQUAL "release")
+  add_test(NAME release.web.promtool COMMAND ${python} -B -m unittest clients_test.Prometheus
+           WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}")
+  set_tests_properties(release.web.promtool PROPERTIES TIMEOUT 600 ENVIRONMENT "GRADMILL_BIN=${PROJECT_BINARY_DIR}/bin")
+  gradmill_suite(integrations prometheus NEEDS promtool TESTS release.web.promtool)
+
   add_test(NAME page.browser COMMAND node "${PROJECT_SOURCE_DIR}/web/tests/browser_test.js")
   add_test(NAME page.serve COMMAND node "${PROJECT_SOURCE_DIR}/web/tests/serve_test.js")
   add_test(NAME page.join COMMAND node "${PROJECT_SOURCE_DIR}/web/tests/join_test.js")

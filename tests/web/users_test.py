@@ -189,26 +189,27 @@ class SignInFlood(Case):
         self.assertIn(b"gradmill_anonymous_refusals_total 5", self.ok("GET /metrics", None, self.admin))
 
 
-def run_as_nobody(environment, program, *words, **options):
-    """Runs a program with the libraries of build/ENVIRONMENT. The account can reach both only through descriptors."""
-    libraries = os.open(ROOT / "build" / environment / "lib", os.O_RDONLY)
+def run_as_nobody(program, *words, **options):
+    """Runs a program as the account `nobody`, which may reach it and its libraries only through descriptors."""
+    descriptors = [os.open(path, os.O_RDONLY) for path in (program, ROOT / "build/conda/lib", ROOT / "build/conda-tests/lib")]
+    executable, *libraries = (f"/proc/self/fd/{descriptor}" for descriptor in descriptors)
     try:
-        with open(program, "rb") as file:
-            return subprocess.run([program.name, *words], executable=f"/proc/self/fd/{file.fileno()}", user=65534, cwd="/",
-                                  env=os.environ | {"LD_LIBRARY_PATH": f"/proc/self/fd/{libraries}"},
-                                  pass_fds=[file.fileno(), libraries], capture_output=True, text=True, timeout=60, **options)
+        return subprocess.run([program.name, *words], executable=executable, user=65534, cwd="/", pass_fds=descriptors,
+                              env=os.environ | {"LD_LIBRARY_PATH": ":".join(libraries)}, capture_output=True, text=True,
+                              timeout=60, **options)
     finally:
-        os.close(libraries)
+        for descriptor in descriptors:
+            os.close(descriptor)
 
 
 @unittest.skipUnless(os.geteuid() == 0, "switching to another account requires root")
 class OtherLocalAccounts(Case):
     def as_nobody(self, *words):
-        return run_as_nobody("conda", BIN / "gradmill", *words, "--coordinator", self.address, input="another password\n")
+        return run_as_nobody(BIN / "gradmill", *words, "--coordinator", self.address, input="another password\n")
 
     def get_as_nobody(self, path, *headers):
         """Returns the status and the body of a request by the account `nobody`."""
-        done = run_as_nobody("conda-tests", ROOT / "build/conda-tests/bin/curl", "-q", "-s", "--noproxy", "*", "--max-time", "20",
+        done = run_as_nobody(ROOT / "build/conda-tests/bin/curl", "-q", "-s", "--noproxy", "*", "--max-time", "20",
                              "-w", "%{http_code}", *(f"-H{header}" for header in headers), f"http://127.0.0.1:{self.port}{path}")
         return int(done.stdout[-3:]), done.stdout[:-3]
 
