@@ -2,7 +2,7 @@
 file(REAL_PATH "${PROJECT_SOURCE_DIR}/build/shared" shared_cache)
 find_program(GRADMILL_CCACHE ccache REQUIRED)
 set(CMAKE_CXX_COMPILER_LAUNCHER "${GRADMILL_CCACHE}" "cache_dir=${shared_cache}/ccache" "base_dir=${PROJECT_SOURCE_DIR}"
-    depend_mode=true hash_dir=false max_size=2G sloppiness=pch_defines,time_macros)
+    depend_mode=true hash_dir=false max_size=2G sloppiness=locale,pch_defines,time_macros)
 
 # Linking would dominate a rebuild without mold. It cannot read the linker script with which g++ adds libatomic, which
 # gradmill does not need.
