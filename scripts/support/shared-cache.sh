@@ -2,7 +2,8 @@
 # The cache in which all checkouts share their environments and their compiled objects. Source it in the root of a checkout.
 
 # A checkout keeps its cache, which build/shared links to, also when tests change HOME.
-cache=${GRADMILL_BUILD_CACHE:-$(realpath -eq build/shared || echo "${XDG_CACHE_HOME:-$HOME/.cache}/gradmill-build")}
+home_cache=${XDG_CACHE_HOME:-~/.cache}
+cache=${GRADMILL_BUILD_CACHE:-$(readlink build/shared || echo "$home_cache/gradmill-build")}
 cache=$(realpath -m -- "$cache")
 
 fail() {
@@ -22,6 +23,7 @@ link_in_build() {
 provide() {
   [[ $cache != *[][:space:]:,[]* ]] ||
     fail "they do not work in '$cache'; set GRADMILL_BUILD_CACHE to a path without spaces, colons, commas or square brackets"
+  [ "$cache" != "$(pwd -P)/build/shared" ] || fail "build/shared must link to the cache; choose another GRADMILL_BUILD_CACHE"
   prefix=$cache/$1-$(sha256sum <<<"$2" | cut -c 1-12)
   scratch=$prefix.partial
   if [ ! -e "$prefix/complete" ]; then

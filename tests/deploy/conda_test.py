@@ -183,7 +183,8 @@ def test_checkouts_share_the_cache_and_survive_its_removal(tmp_path):
     assert "installing" in first.install()
     assert second.install() == ""
     shutil.rmtree(first.cache)
-    assert "installing" in second.install()
+    second.environment["XDG_CACHE_HOME"] = str(tmp_path / "elsewhere")  # The checkout remembers its cache.
+    assert str(first.cache) in second.install()
 
 
 def test_only_conda_is_a_toolchain(tmp_path):
