@@ -22,6 +22,9 @@
 namespace gradmill::bench {
 namespace {
 
+// The system call that waits for nanoseconds. The toolchain's C library is older than it.
+constexpr long kEpollPwait2 = 441;
+
 constexpr std::size_t kHeaderBytes = 4;
 constexpr std::chrono::seconds kPatience{10};
 
@@ -161,8 +164,8 @@ std::vector<LoadGenerator::Connection*> LoadGenerator::responded_within(Clock::d
       std::max(std::chrono::nanoseconds(0), std::chrono::nanoseconds(wait)).count();
   const timespec timeout{.tv_sec = nanoseconds / 1'000'000'000,
                          .tv_nsec = nanoseconds % 1'000'000'000};
-  const int ready =
-      ::epoll_pwait2(poll_, events.data(), static_cast<int>(events.size()), &timeout, nullptr);
+  const int ready = static_cast<int>(::syscall(
+      kEpollPwait2, poll_, events.data(), static_cast<int>(events.size()), &timeout, nullptr, 0));
   if (ready < 0 && errno != EINTR) {
     fail("epoll_pwait2");
   }
