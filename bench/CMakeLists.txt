@@ -31,7 +31,7 @@ gradmill_benchmark(cluster_bench training/cluster_bench.cc training/byte_relay.c
 target_link_libraries(cluster_bench PRIVATE gradmill_system)
 
 gradmill_benchmark(predict_bench serving/predict_bench.cc serving/load_generator.cc serving/requests.cc)
-gradmill_link(predict_bench gradmill_net gradmill_system)
+gradmill_link(predict_bench gradmill_base_program gradmill_net gradmill_system)
 
 gradmill_benchmark(paired_load serving/paired_load.cc serving/load_generator.cc serving/requests.cc)
 gradmill_link(paired_load gradmill_net gradmill_system)

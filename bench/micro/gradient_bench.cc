@@ -88,7 +88,7 @@ void reference(benchmark::State& state) {
 }
 
 template <int MaxThreads>
-void shapes(benchmark::internal::Benchmark* family) {
+void shapes(benchmark::Benchmark* family) {
   family->ArgNames({"in", "hidden", "out", "batch", "threads"})->UseRealTime();
   for (const auto& [in, hidden, out, batch] :
        {std::array{16, 24, 26, 64}, {256, 256, 26, 1024}, {784, 512, 10, 256}}) {

@@ -28,7 +28,7 @@ void predict(benchmark::State& state, const ml::TrainingConfig& rule) {
       benchmark::Counter(shard.rows, benchmark::Counter::kIsIterationInvariantRate);
 }
 
-void by_rows(benchmark::internal::Benchmark* family) { family->ArgName("rows")->Arg(1)->Arg(4096); }
+void by_rows(benchmark::Benchmark* family) { family->ArgName("rows")->Arg(1)->Arg(4096); }
 
 BENCHMARK_CAPTURE(predict, mlp_16_24_26, full_batch())->Apply(by_rows);
 BENCHMARK_CAPTURE(predict, mlp_784_512_10, mini_batch({784, 512, 10}, ml::Optimizer::kSgd, 1))

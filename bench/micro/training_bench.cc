@@ -37,7 +37,7 @@ void train(benchmark::State& state,
   ml::choose_kernel(ml::KernelChoice::kGradmill);
 }
 
-void by_threads(benchmark::internal::Benchmark* family) {
+void by_threads(benchmark::Benchmark* family) {
   family->ArgName("threads")->Arg(1)->Arg(2)->UseRealTime();
 }
 
