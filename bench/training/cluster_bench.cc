@@ -71,6 +71,7 @@ double task_overhead_us() {
   constexpr int kShort = 20;
   constexpr int kLong = 420;
   const ScratchDirectory data;
+  const ScratchDirectory outputs;
   for (int shard = 1; shard <= kShards; ++shard) {
     data.write("train_" + std::to_string(shard) + ".txt", "1," + std::to_string(shard % 2) + "\n");
   }
@@ -81,7 +82,7 @@ double task_overhead_us() {
   std::vector<double> overheads;
   for (int repeat = 0; repeat < kRepeats; ++repeat) {
     const auto run = [&](int rounds) {
-      const std::string timing = data.path("timing.csv");
+      const std::string timing = outputs.path("timing.csv");
       const double wall = train(
           cluster, {data.path(), std::to_string(rounds), "1", "1", "0.0001", "--timing", timing});
       return wall - compute_seconds(timing);
