@@ -10,6 +10,8 @@ if(NOT CMAKE_CROSSCOMPILING)
   add_link_options(-B${GRADMILL_CONDA}/bin -fuse-ld=mold $<$<CXX_COMPILER_ID:GNU>:-fno-link-libatomic>)
 endif()
 add_link_options(LINKER:--as-needed LINKER:--gc-sections)
+# mold does not escape spaces in its dependency files, so Ninja would link again at every run.
+set(CMAKE_LINK_DEPENDS_USE_LINKER OFF)
 
 # gradmill_options has the flags that affect code generation and applies to every target.
 # gradmill_warnings applies to hand-written sources only.
