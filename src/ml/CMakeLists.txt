@@ -20,6 +20,8 @@ add_library(gradmill_openmp_defaults OBJECT threads/openmp_defaults.cc)  # See c
 add_library(gradmill_eigen INTERFACE)
 target_link_libraries(gradmill_eigen INTERFACE Eigen3::Eigen)
 target_compile_definitions(gradmill_eigen INTERFACE EIGEN_DONT_PARALLELIZE EIGEN_FAST_MATH=0 EIGEN_NO_CPUID NDEBUG)
+# Eigen's separate AVX-512 product takes twice as long to compile as all the rest of the Eigen kernel.
+target_compile_definitions(gradmill_eigen INTERFACE EIGEN_USE_AVX512_GEMM_KERNELS=0)
 target_link_libraries(gradmill_ml.NUMERIC PRIVATE gradmill_eigen gradmill_openmp)
 target_link_libraries(gradmill_ml PRIVATE gradmill_openmp)
 
