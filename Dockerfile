@@ -35,7 +35,7 @@ ARG PIP_OPTIONS
 COPY --from=python /usr/local /usr/local
 COPY pyproject.toml /opt/gradmill/
 RUN apt-get update \
- && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends libffi8 libseccomp2 \
+ && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends libffi8 libseccomp2 tzdata \
  && apt-get clean \
  && rm -r /var/lib/apt/lists/* \
  && ldconfig \

@@ -41,9 +41,12 @@ class Dataset {
   /// column's one-based position. A model matches unnamed tables by position, and others by name.
   void add_column(const std::string& name, std::span<const double> values);
   /// Appends a column of UTF-8 text. Values are interpreted like the fields of a CSV file, so they
-  /// may be categories, dates, numbers or missing ("", "NA").
-  void add_column(const std::string& name, std::span<const std::string_view> values);
-  /// Appends a column of class labels in UTF-8. They are kept verbatim, so "NA", "01" and "1" are
+  /// may be categories, dates, numbers or missing ("", "NA"). `is_number` is empty, or marks the
+  /// values that a program formatted from numbers, so that 1.234 cannot mean 1234.
+  void add_column(const std::string& name,
+                  std::span<const std::string_view> values,
+                  std::span<const bool> is_number = {});
+  /// Appends a column of class labels in UTF-8. They are only normalised, so "NA", "01" and "1" are
   /// three classes.
   void add_labels(const std::string& name, std::span<const std::string_view> labels);
   /// Appends the columns of a matrix, without names.
@@ -58,5 +61,10 @@ class Dataset {
 
   std::shared_ptr<Impl> impl_;  // Null if there are no columns.
 };
+
+/// Returns the column names `given`, with each replaced by the name in `known` that differs from it
+/// only in case, spacing or Unicode form, as at prediction. Ambiguous names stay as they are.
+[[nodiscard]] std::vector<std::string> match_column_names(std::vector<std::string> given,
+                                                          const std::vector<std::string>& known);
 
 }  // namespace gradmill

@@ -103,6 +103,9 @@ class Model {
   [[nodiscard]] std::string sole_text_column() const;
   /// Returns whether the training table had column names. If not, names are one-based positions.
   [[nodiscard]] bool has_column_names() const;
+  /// Returns whether no used column holds dates or free text. A matrix then means the same as a
+  /// Dataset of its numbers.
+  [[nodiscard]] bool takes_plain_numbers() const;
   /// Returns the names of the predicted columns.
   [[nodiscard]] const std::vector<std::string>& target_names() const;
   /// Returns the validation metrics from training by name, such as "accuracy" or "rmse".
@@ -122,15 +125,21 @@ class Model {
   /// Returns the SHA-256 of the trained weights, in hexadecimal.
   [[nodiscard]] std::string parameters_sha256() const;
 
-  /// Reads a table like Dataset::read(), but uses the training columns to recognise its header and
-  /// decimal separator. This is reliable even for a single row.
-  [[nodiscard]] Dataset read(const std::string& path, const std::string& sheet = "") const;
+  /// Reads a table like Dataset::read(), but uses the training columns to recognise its header.
+  /// This is reliable even for a single row.
+  [[nodiscard]] Dataset read(const std::string& path,
+                             const std::string& sheet = "",
+                             const std::stop_token& stop = {}) const;
 
   /// Predicts every row. Unusable rows get an error each; if no row is usable, it throws. Move
   /// `data` in to avoid a copy.
   [[nodiscard]] PredictionResult predict(Dataset data, const RunOptions& options = {}) const;
+  /// Like predict(), but leaves the `values` of a model with labels() empty, so that memory does
+  /// not grow with rows times classes.
+  [[nodiscard]] PredictionResult predict_classes(Dataset data,
+                                                 const RunOptions& options = {}) const;
   /// Predicts a matrix with the columns of input_names(). This is faster than building a Dataset,
-  /// but gives no warnings, and throws for any unusable value.
+  /// but does not test for drift, and throws for any unusable value.
   [[nodiscard]] PredictionResult predict(const MatrixView& matrix,
                                          const RunOptions& options = {}) const;
 

@@ -140,7 +140,7 @@ class AutoClassifier(ClassifierMixin, AutoEstimator):
         ndarray of shape (n_samples,) or (n_samples, n_targets)
             Elements of `classes_`.
         """
-        result = self._predict(X)
+        result = self._predict(X, needs_values=threshold is not None)
         if self._model.target_labels:
             reject_threshold(threshold)
             return predicted_targets(result.values, self.classes_, self._class_of_output)

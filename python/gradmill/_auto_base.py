@@ -5,7 +5,7 @@ import sys
 import warnings
 from abc import ABC, abstractmethod
 from collections.abc import Iterator, Mapping, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from numbers import Integral
 from typing import Any, ClassVar, Self
 
@@ -31,6 +31,9 @@ from gradmill._recipe import (
 )
 from gradmill._tables import Table, complete_records, is_path, is_record_list
 from gradmill._threads import thread_count
+
+# From this many rows on, the engine tests a table for drift.
+_TABLE_ROWS_MIN = 10
 
 
 class AutoEstimator(ModelDisplay, BaseEstimator, ABC):
@@ -443,6 +446,11 @@ class AutoEstimator(ModelDisplay, BaseEstimator, ABC):
         check_is_fitted(self)
         return self._model
 
+    def _input_names(self) -> list[str]:
+        """Return the model's `input_names` without converting them from C++ again."""
+        names: list[str] = self.feature_names_in_.tolist()
+        return names
+
     @staticmethod
     def _read(X: Any, text_column: str = "") -> Table:
         """Read a table, or a list of texts as a table with one column."""
@@ -467,6 +475,8 @@ class AutoEstimator(ModelDisplay, BaseEstimator, ABC):
         elif not model.has_column_names:
             table.names = None
         if table.names:
+            if table.names != self._input_names():
+                table.names = _core.match_column_names(table.names, self._input_names())
             table.is_needed = lambda name: name in model.used_input_names
         else:
             table.is_needed = lambda n: model.input_names[int(n) - 1] in model.used_input_names
@@ -475,7 +485,7 @@ class AutoEstimator(ModelDisplay, BaseEstimator, ABC):
     def _dataset(self, X: Any) -> _core.Dataset:
         """Read rows or a file for the fitted model."""
         if is_path(X):
-            return self._fitted_model().read(os.fspath(X), "")
+            return self._fitted_model().read(os.fspath(X))
         return self._read_input(X).to_dataset()
 
     def _match_columns(self, table: Table, features: int, has_names: bool) -> None:
@@ -498,13 +508,30 @@ class AutoEstimator(ModelDisplay, BaseEstimator, ABC):
                 skip_file_prefixes=(os.path.dirname(__file__),),
             )
 
-    def _predict(self, X: Any) -> _core.PredictionResult:
+    def _predict_few_rows(self, table: Table, threads: int) -> _core.PredictionResult | None:
+        """Predict numeric rows as records, whose cost per column is far below a table's."""
+        if (
+            table.shape[0] < _TABLE_ROWS_MIN
+            and (table.names is None or table.names == self._input_names())
+            and (matrix := table.numbers()) is not None
+            and self._model.takes_plain_numbers
+        ):
+            with suppress(ValueError):  # The table then reports the row.
+                return self._model.predict_matrix(matrix, threads)
+        return None
+
+    def _predict(self, X: Any, needs_values: bool = True) -> _core.PredictionResult:
         check_is_fitted(self)
         threads = thread_count(self.n_jobs)
-        if self._model.backbone and not is_path(X) and is_item_list(X):
+        if is_path(X):
+            result = self._model.predict(self._dataset(X), threads, needs_values)
+        elif self._model.backbone and is_item_list(X):
             result = self._model.predict_items(read_items(X, self._model.input), threads)
         else:
-            result = self._model.predict(self._dataset(X), threads)
+            table = self._read_input(X)
+            result = self._predict_few_rows(table, threads) or self._model.predict(
+                table.to_dataset(), threads, needs_values
+            )
         raise_row_error(result.errors)
         warn_all(result.warnings, stacklevel=3)
         return result

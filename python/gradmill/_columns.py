@@ -29,7 +29,7 @@ def add_column(data: _core.Dataset, name: str, column: Column) -> None:
     elif column.dtype.kind == "m":
         data.add_numbers(name, column / np.timedelta64(1, "s"))
     elif column.dtype.kind == "M":
-        data.add_text(name, _format_datetimes(column))
+        data.add_text(name, _format_datetimes(column), np.zeros(0, dtype=bool))
     else:
         _add_objects(data, name, column.tolist())
 
@@ -42,7 +42,8 @@ def has_long_integers(values: NDArray[Any]) -> bool:
 
 
 def _add_objects(data: _core.Dataset, name: str, values: list[Any]) -> None:
-    for kind in set(map(type, values)):
+    kinds = set(map(type, values))
+    for kind in kinds:
         if issubclass(kind, (Collection, complex)) and not issubclass(kind, str):
             raise TypeError(
                 f"column {name or len(data.column_names) + 1!r} contains {kind.__name__} objects; "
@@ -51,7 +52,8 @@ def _add_objects(data: _core.Dataset, name: str, values: list[Any]) -> None:
     texts = [format_object(value) for value in values]
     if all(_is_naive_datetime(value) for value, text in zip(values, texts, strict=True) if text):
         texts = _format_datetimes(np.array(texts, dtype="datetime64[us]"))
-    data.add_text(name, texts)
+    is_number = [not isinstance(value, str) for value in values] if kinds - {str} else []
+    data.add_text(name, texts, np.array(is_number, dtype=bool))
 
 
 def _is_naive_datetime(value: Any) -> bool:

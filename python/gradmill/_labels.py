@@ -1,6 +1,7 @@
 """Converts between the class labels of Python and those of the engine, which are text."""
 
 import re
+import unicodedata
 from collections.abc import Mapping, Sequence
 from typing import Any
 
@@ -43,7 +44,7 @@ def class_options(
     values = {"task": "classification"}
     known = weights if isinstance(weights, Mapping) else ()  # A file's labels are unknown here.
     labels = known if targets is None else targets.ravel().tolist()
-    classes = {label: str(label) for label in set(labels)}
+    classes = {label: _normalized(label) for label in set(labels)}
     if targets is not None and len(classes) == 1:
         raise ValueError("y has only one class; a classifier needs at least two")
     if isinstance(weights, Mapping):
@@ -64,9 +65,13 @@ def match_classes(
     classes = np.unique(parse_labels(labels) if targets is None else targets)
     if len(classes) < len(labels):  # `n_classes` has added some.
         classes = np.unique(parse_labels(labels))
-    key = float if are_exact_doubles(classes) else str
+    key = float if are_exact_doubles(classes) else _normalized
     positions = {key(label): n for n, label in enumerate(classes.tolist())}
     return classes, np.array([positions[key(label)] for label in labels], dtype=np.intp)
+
+
+def _normalized(label: Any) -> str:
+    return unicodedata.normalize("NFC", str(label))
 
 
 def predicted_classes(

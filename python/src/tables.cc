@@ -54,6 +54,32 @@ void add_table_matrix(Dataset& data, const TableArray<T, 2>& matrix) {
   data.add_columns({std::span<const T>(matrix.data(), matrix.size()), matrix.shape(1)});
 }
 
+/// Adds a column per row of `block`. `names` is empty if the columns have none.
+void add_column_block(Dataset& data,
+                      const std::vector<std::string>& names,
+                      const TableArray<double, 2>& block) {
+  for (std::size_t k = 0; k < block.shape(0); ++k) {
+    data.add_column(names.empty() ? "" : names.at(k),
+                    std::span(block.data() + k * block.shape(1), block.shape(1)));
+  }
+}
+
+/// Adds the columns of a valid matrix in the compressed sparse column format, without duplicates.
+void add_sparse_columns(Dataset& data,
+                        std::size_t rows,
+                        const TableArray<std::int64_t, 1>& starts,
+                        const TableArray<std::int64_t, 1>& indices,
+                        const TableArray<double, 1>& values) {
+  std::vector<double> column;
+  for (std::size_t k = 0; k + 1 < starts.size(); ++k) {
+    column.assign(rows, 0);
+    for (std::int64_t n = starts(k); n < starts(k + 1); ++n) {
+      column.at(static_cast<std::size_t>(indices(n))) = values(n);
+    }
+    data.add_column("", column);
+  }
+}
+
 void bind_dataset(nb::module_& module) {
   using Strings = std::vector<std::string_view>;  // Views of a list that only the caller holds.
   const nb::call_guard<nb::gil_scoped_release> without_gil{};
@@ -62,6 +88,8 @@ void bind_dataset(nb::module_& module) {
       .def_prop_ro("rows", &Dataset::rows)
       .def("add_matrix", &add_table_matrix<double>, without_gil)
       .def("add_matrix", &add_table_matrix<float>, without_gil)
+      .def("add_block", &add_column_block, without_gil)
+      .def("add_sparse", &add_sparse_columns, without_gil)
       .def(
           "add_numbers",
           [](Dataset& data, const std::string& name, const TableArray<double, 1>& values) {
@@ -70,8 +98,11 @@ void bind_dataset(nb::module_& module) {
           without_gil)
       .def(
           "add_text",
-          [](Dataset& data, const std::string& name, const Strings& values) {
-            data.add_column(name, values);
+          [](Dataset& data,
+             const std::string& name,
+             const Strings& values,
+             const TableArray<bool, 1>& is_number) {
+            data.add_column(name, values, {is_number.data(), is_number.size()});
           },
           without_gil)
       .def(
@@ -81,17 +112,33 @@ void bind_dataset(nb::module_& module) {
           },
           without_gil)
       .def_prop_ro("column_names", &Dataset::column_names);
+  module.def("match_column_names", &match_column_names);
 }
 
-PredictionResult predict_table(const Model& model, Dataset& data, int threads) {
-  constexpr double kTypicalEnsembleWeights = 1e6;
+constexpr double kTypicalEnsembleWeights = 1e6;
+
+PredictionResult predict_table(const Model& model, Dataset& data, int threads, bool needs_values) {
   constexpr double kTypicalBackboneWeights = 1e8;
   const double weights =
       model.backbone().empty() ? kTypicalEnsembleWeights : kTypicalBackboneWeights;
   return run_computation(
       weights * static_cast<double>(data.rows()), threads, [&](const RunOptions& run) {
-        return model.predict(std::move(data), run);
+        return needs_values ? model.predict(std::move(data), run)
+                            : model.predict_classes(std::move(data), run);
       });
+}
+
+PredictionResult predict_matrix(const Model& model,
+                                const TableArray<double, 2>& rows,
+                                int threads) {
+  const MatrixView matrix = {std::span(rows.data(), rows.size()), rows.shape(1)};
+  return run_computation(kTypicalEnsembleWeights * static_cast<double>(rows.shape(0)),
+                         threads,
+                         [&](const RunOptions& run) { return model.predict(matrix, run); });
+}
+
+Dataset read_for_model(const Model& model, const std::string& path) {
+  return run_interruptible([&](const std::stop_token& stop) { return model.read(path, "", stop); });
 }
 
 template <auto Method>
@@ -131,7 +178,7 @@ void bind_model(nb::module_& module) {
   nb::class_<Model>(module, "Model")
       .def_static("load", &Model::load, nb::call_guard<nb::gil_scoped_release>())
       .def_static("import_pretrained", &import_pretrained)
-      .def("read", &Model::read, nb::call_guard<nb::gil_scoped_release>())
+      .def("read", &read_for_model)
       .def("save", &Model::save, nb::call_guard<nb::gil_scoped_release>())
       .def("__getstate__",
            [](const Model& model) {
@@ -155,6 +202,7 @@ void bind_model(nb::module_& module) {
       .def_prop_ro("sole_text_column", &Model::sole_text_column)
       .def_prop_ro("target_names", &Model::target_names)
       .def_prop_ro("has_column_names", &Model::has_column_names)
+      .def_prop_ro("takes_plain_numbers", &Model::takes_plain_numbers)
       .def_prop_ro("metrics", &Model::metrics)
       .def_prop_ro("leaderboard", &Model::leaderboard)
       .def_prop_ro("crosses", &Model::crosses)
@@ -165,10 +213,12 @@ void bind_model(nb::module_& module) {
       .def("intervals", &Model::intervals)
       .def("predict_items", &run_on_items<&Model::predict_items>)
       .def("embed", &run_on_items<&Model::embed>)
+      .def("predict_matrix", &predict_matrix)
       .def("predict",
            &predict_table,
            nb::arg("data"),
            nb::arg("threads"),
+           nb::arg("needs_values") = true,
            "Predict every row, leaving `data` empty.");
 }
 

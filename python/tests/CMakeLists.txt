@@ -18,8 +18,8 @@ endfunction()
 gradmill_pytest_group(commands bit_depth batching finetune_input importer intervals leaderboard login model_names
                       ordinary_files prediction_cli progress reference runs safeguards serve storage story tables totals)
 gradmill_pytest_group(results auto evaluate examples explain metrics validation_cli)
-gradmill_pytest_group(inputs cell_meaning csv_formulas idx_images interfaces items row_independence stored_training
-                      text_columns)
+gradmill_pytest_group(inputs ambiguity cell_meaning csv_formulas idx_images interfaces items notations
+                      row_independence stored_training text_columns wide_input)
 file(GLOB files CONFIGURE_DEPENDS test_*.py)
 list(FILTER files EXCLUDE REGEX "test_real_models[.]py$")
 foreach(file IN LISTS files)

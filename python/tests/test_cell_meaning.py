@@ -119,7 +119,7 @@ def typed_tables(draw):
 def onnx_outputs(path, table):
     def as_number(value):
         if isinstance(value, date):
-            return pd.Timestamp(value).timestamp()
+            return pd.Timestamp(value).tz_localize(None).timestamp()
         return np.nan if value is None else value
 
     session = onnxruntime.InferenceSession(path)
@@ -223,15 +223,16 @@ def test_a_code_that_lost_its_zeros_is_matched_with_a_warning(cluster):
 
 def test_date_format_settles_the_order(cluster):
     columns = {"x": ["02/09/2021", "09/02/2021"], "y": ["autumn", "winter"]}
-    assert "--date-format" in train_on(cluster, columns)[1]
+    with pytest.raises(AssertionError, match="could be 2021-02-09 or 2021-09-02; use --date-form"):
+        train_on(cluster, columns)
     assert "ambiguous" not in train_on(cluster, columns, "--date-format %d/%m/%Y")[1]
     assert predict(cluster, ["2021-09-02", "02/09/2021"]) == (["autumn"] * 2, [])
     assert predict(cluster, ["02/09/2021"], "--date-format %m/%d/%Y") == (["winter"], [])
     assert "ambiguous_dates" in predict(cluster, ["02/09/2021", "02/19/2021"])[1]
 
 
-@pytest.mark.parametrize(("trained", "other"), [("+02:00", ""), ("", "Z")])
-def test_an_offset_on_one_side_gets_a_warning(cluster, trained, other):
+@pytest.mark.parametrize(("trained", "other"), [("Z", "+02:00"), ("+02:00", "Z"), ("", "Z")])
+def test_utc_on_one_side_gets_a_warning(cluster, trained, other):
     times = ["2022-05-01T06:00:00", "2022-05-01T18:00:00"]
     train_on(cluster, {"x": [time + trained for time in times], "y": ["early", "late"]})
     assert predict(cluster, [times[0] + trained])[1] == []

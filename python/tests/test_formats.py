@@ -126,7 +126,7 @@ def test_arrow_types_are_kept_exactly(files):
         "at": (
             datetime(2024, 5, 1, tzinfo=UTC),
             pa.timestamp("us", "CET"),
-            "2024-05-01 00:00:00+00:00",
+            "2024-05-01 02:00:00+02:00",
         ),
         "key": (UUID(int=7).bytes, pa.uuid(), str(UUID(int=7))),
         "none": (None, pa.null(), ""),

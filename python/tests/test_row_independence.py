@@ -213,7 +213,7 @@ def test_no_batch_changes_a_record_with_absent_keys(routes):
             return [ERROR] * len(records)
         return values_of(json.loads(done.stdout))
 
-    records = [whole, without(id=7), without("debt"), without("rate"), without("debt", Debt=1)]
+    records = [whole, without(id=7), without("debt"), without("rate"), without("debt", dept=1)]
     plain, imputed = routes.cli("points", [PLAIN, changed(0, "")])
     expected = [plain, plain, imputed, ERROR, ERROR]
     for batch in [*([n] for n in range(5)), *(random.sample(range(5), 3) for _ in range(6))]:

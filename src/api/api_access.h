@@ -57,10 +57,11 @@ struct ApiAccess {
                                             table::Schema schema,
                                             const Diagnostic& quality_warning);
 
-/// Implements Model::predict() for a model that runs anywhere.
+/// Implements Model::predict() and Model::predict_classes() for a model that runs anywhere.
 [[nodiscard]] PredictionResult predict_table(const model::Model& loaded,
                                              Dataset data,
-                                             const RunOptions& options);
+                                             const RunOptions& options,
+                                             bool keeps_probabilities = true);
 
 /// Implements Model::predict_items() for a model that runs anywhere.
 [[nodiscard]] PredictionResult predict_input_items(const model::Model& loaded,
@@ -73,7 +74,8 @@ struct ApiAccess {
 /// Reads or consumes the data of `given`, keeping the columns `keep`. Throws Error(kInvalidInput).
 [[nodiscard]] PredictionInput input_to_evaluate(EvaluationInput& given,
                                                 const model::Signature& signature,
-                                                const std::vector<std::string>& keep);
+                                                const std::vector<std::string>& keep,
+                                                const std::stop_token& stop);
 
 /// Replaces or adds the columns `names`. Throws Error(kInvalidInput) if the shapes differ.
 void set_targets(table::Table& table, Dataset targets, const std::vector<std::string>& names);

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <iterator>
-#include <set>
+#include <unordered_set>
 #include <utility>
 
 #include <fmt/core.h>
@@ -12,31 +12,34 @@
 #include "api/local/url_input.h"
 #include "base/error.h"
 #include "base/formats/text.h"
+#include "table/column_names.h"
 #include "table/read/read_table.h"
-#include "table/text_input.h"
+#include "table/unicode.h"
 
 namespace gradmill {
 
 struct Dataset::Impl {
   pipeline::SourceTable source;
+  /// Those of the first columns, so that adding a column takes constant time.
+  std::unordered_set<std::string> names;
+
+  /// Appends columns of equal length. The columns are either all named or all unnamed.
+  static void append(Dataset& data, std::span<table::Column> columns);
 };
 
-namespace {
-
-/// Appends columns of equal length. The columns are either all named or all unnamed.
-void append_columns(Dataset& data, std::span<table::Column> columns) {
+void Dataset::Impl::append(Dataset& data, std::span<table::Column> columns) {
   table::Table& target = pipeline::ApiAccess::contents(data).table;
+  std::unordered_set<std::string>& names = data.impl_->names;
   const std::size_t rows = columns.front().cells.size();
   const bool is_named = !columns.front().name.empty();
-  std::set<std::string_view> names;
-  for (std::size_t n = 0; n < columns.size(); ++n) {
-    columns[n].name =
-        is_named ? table::to_utf8(columns[n].name) : std::to_string(target.columns.size() + n + 1);
-    names.insert(columns[n].name);
+  for (std::size_t n = names.size(); n < target.columns.size(); ++n) {
+    names.insert(target.columns[n].name);
   }
-  for (const table::Column& column : target.columns) {
-    if (names.contains(column.name)) {
-      throw invalid_input("the data already has a column " + formats::in_quotes(column.name));
+  for (std::size_t n = 0; n < columns.size(); ++n) {
+    std::string& name = columns[n].name;
+    name = is_named ? table::normalized_text(name) : std::to_string(target.columns.size() + n + 1);
+    if (names.contains(name)) {
+      throw invalid_input("the data already has a column " + formats::in_quotes(name));
     }
   }
   if (rows > UINT32_MAX) {
@@ -54,11 +57,16 @@ void append_columns(Dataset& data, std::span<table::Column> columns) {
   std::move(columns.begin(), columns.end(), std::back_inserter(target.columns));
 }
 
+namespace {
+
 /// Transposes a row-major matrix in blocks of rows, so that each block is read from the cache.
 template <class T>
 void fill_columns(std::span<const T> values, std::span<table::Column> columns) {
   constexpr std::size_t kTransposeRows = 1024;
   const std::size_t rows = values.size() / columns.size();
+  for (table::Column& column : columns) {
+    column.spellings.record_exact(0);
+  }
   std::vector<table::Cell> cells;
   for (std::size_t first = 0; first < rows; first += kTransposeRows) {
     cells.resize(std::min(kTransposeRows, rows - first));
@@ -108,35 +116,41 @@ void Dataset::add_column(const std::string& name, std::span<const double> values
   table::Column column;
   column.name = name;
   fill_columns(values, {&column, 1});
-  append_columns(*this, {&column, 1});
+  Impl::append(*this, {&column, 1});
 }
 
-void Dataset::add_column(const std::string& name, std::span<const std::string_view> values) {
+void Dataset::add_column(const std::string& name,
+                         std::span<const std::string_view> values,
+                         std::span<const bool> is_number) {
+  require_input(is_number.empty() || is_number.size() == values.size(),
+                "is_number must have an element for each value");
   table::Column column;
   column.name = name;
   std::vector<table::Cell> cells;
   cells.reserve(values.size());
   for (const std::string_view value : values) {
-    cells.push_back(column.parse(cells.size(), value));
+    const std::size_t row = cells.size();
+    cells.push_back(column.parse(row, value, !is_number.empty() && is_number[row]));
   }
   column.cells = table::Cells(cells);
-  append_columns(*this, {&column, 1});
+  Impl::append(*this, {&column, 1});
 }
 
 void Dataset::add_labels(const std::string& name, std::span<const std::string_view> labels) {
   table::Column column;
   column.name = name;
   for (const std::string_view label : labels) {
-    column.cells.push_back(table::Cell::of_text(column.texts.intern(label)));
+    column.cells.push_back(
+        table::Cell::of_text(column.texts.intern(table::normalized_text(label))));
   }
-  append_columns(*this, {&column, 1});
+  Impl::append(*this, {&column, 1});
 }
 
 void Dataset::add_columns(const MatrixView& matrix) {
   static_cast<void>(pipeline::matrix_rows(matrix));
   std::vector<table::Column> columns(matrix.columns);
   std::visit([&](auto values) { fill_columns(values, columns); }, matrix.values);
-  append_columns(*this, columns);
+  Impl::append(*this, columns);
 }
 
 std::size_t Dataset::rows() const { return impl_ == nullptr ? 0 : impl_->source.table.rows(); }
@@ -148,6 +162,11 @@ std::vector<std::string> Dataset::column_names() const {
         impl_->source.table.columns, std::back_inserter(names), &table::Column::name);
   }
   return names;
+}
+
+std::vector<std::string> match_column_names(std::vector<std::string> given,
+                                            const std::vector<std::string>& known) {
+  return table::match_names(std::move(given), known);
 }
 
 }  // namespace gradmill

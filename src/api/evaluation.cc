@@ -36,14 +36,16 @@ pipeline::PredictionInput items_to_evaluate(const EvaluationInput& given,
 
 pipeline::PredictionInput pipeline::input_to_evaluate(EvaluationInput& given,
                                                       const model::Signature& signature,
-                                                      const std::vector<std::string>& keep) {
+                                                      const std::vector<std::string>& keep,
+                                                      const std::stop_token& stop) {
   if (!given.items.empty() || (signature.backbone && signature.text_columns.empty())) {
     return items_to_evaluate(given, signature);
   }
   table::Table table =
       given.path.empty()
           ? std::move(pipeline::ApiAccess::contents(given.data).table)
-          : table::read_tables({&given.path, 1}, pipeline::input_read_options(signature, {}, keep));
+          : table::read_tables({&given.path, 1},
+                               pipeline::input_read_options(signature, {.stop = stop}, keep));
   require_input(table.rows() > 0, "the data has no rows");
   pipeline::PredictionInput input = pipeline::identified_table_input(
       signature, std::move(table), given.path.empty() ? "the data" : given.path, keep);
@@ -67,7 +69,7 @@ std::string evaluate(std::vector<EvaluationInput> inputs,
     input.path = copies.try_emplace(input.path, input.path, run.stop).first->second.path();
     const model::Model& loaded = pipeline::ApiAccess::loaded(input.model);
     const auto read = [&](const std::vector<std::string>& keep) {
-      return pipeline::input_to_evaluate(input, loaded.signature(), keep);
+      return pipeline::input_to_evaluate(input, loaded.signature(), keep, run.stop);
     };
     builder.add(input.name, loaded, read, predicting);
     builder.describe_training(input.model.training_summary());

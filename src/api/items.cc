@@ -7,6 +7,7 @@
 
 #include "api/api_access.h"
 #include "base/error.h"
+#include "table/unicode.h"
 
 namespace gradmill {
 
@@ -37,7 +38,7 @@ pipeline::ItemSet pipeline::borrow_items(std::span<const InputItem> items) {
     } else {
       throw invalid_input(item.path + " is not a file");
     }
-    borrowed.back().label = item.label;
+    borrowed.back().label = table::normalized_text(item.label);
   }
   return borrowed;
 }

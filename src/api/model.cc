@@ -99,30 +99,40 @@ ImportanceResult importance_with_warnings(const model::Model& loaded,
   return result;
 }
 
+/// Adds the rows of `view`, without their warnings.
+void append_predictions(PredictionResult& result,
+                        const PredictionsView& view,
+                        const pipeline::RowDetails& details,
+                        bool keeps_values) {
+  const bool is_classifier = view.layout.class_bytes() > 0;
+  const std::size_t first = std::exchange(result.rows, result.rows + view.rows());
+  result.outputs = view.layout.outputs();
+  result.values.resize(keeps_values ? result.rows * result.outputs : 0,
+                       std::numeric_limits<double>::quiet_NaN());
+  result.scales.resize(view.layout.has_scales ? result.values.size() : 0, 1);
+  result.classes.resize(is_classifier ? result.rows : 0, -1);
+  for (std::size_t row = first; row < result.rows; ++row) {
+    if (const std::optional<RowPrediction> predicted = view.at(row - first); !predicted) {
+      result.errors[row] = details.error(row, view.error_at(row - first).value());
+    } else if (is_classifier) {
+      result.classes[row] = predicted->index;
+      if (keeps_values) {
+        std::ranges::copy(predicted->probabilities, result.values.data() + row * result.outputs);
+      }
+    } else {
+      std::ranges::copy(predicted->values, result.values.data() + row * result.outputs);
+      std::ranges::copy(predicted->scales, result.scales.data() + row * predicted->scales.size());
+    }
+  }
+}
+
 }  // namespace
 
 PredictionResult pipeline::to_prediction_result(const PredictionsView& view,
                                                 const RowDetails& details) {
-  const bool is_classifier = view.layout.class_bytes() > 0;
   PredictionResult result;
   result.warnings = RowWarnings(view).appended_to({});
-  result.rows = view.rows();
-  result.outputs = view.layout.outputs();
-  result.values.assign(result.rows * result.outputs, std::numeric_limits<double>::quiet_NaN());
-  result.scales.assign(view.layout.has_scales ? result.values.size() : 0, 1);
-  result.classes.assign(is_classifier ? result.rows : 0, -1);
-  for (std::size_t row = 0; row < result.rows; ++row) {
-    double* const values = result.values.data() + row * result.outputs;
-    if (const std::optional<RowPrediction> predicted = view.at(row); !predicted) {
-      result.errors[row] = details.error(row, view.error_at(row).value());
-    } else if (is_classifier) {
-      result.classes[row] = predicted->index;
-      std::ranges::copy(predicted->probabilities, values);
-    } else {
-      std::ranges::copy(predicted->values, values);
-      std::ranges::copy(predicted->scales, result.scales.data() + row * predicted->scales.size());
-    }
-  }
+  append_predictions(result, view, details, true);
   return result;
 }
 
@@ -277,6 +287,16 @@ bool Model::has_column_names() const {
   return impl_->loaded->signature().encoder.header().has_header;
 }
 
+bool Model::takes_plain_numbers() const {
+  const model::Signature& signature = impl_->loaded->signature();
+  return !signature.backbone &&
+         std::ranges::all_of(signature.encoder.columns(), [](const table::EncodedColumn& column) {
+           const auto* const number = std::get_if<table::NumericInput>(&column.input);
+           return number == nullptr ? std::holds_alternative<table::CategoricalInput>(column.input)
+                                    : number->date_format.empty();
+         });
+}
+
 const std::vector<std::string>& Model::target_names() const {
   return impl_->loaded->signature().encoder.header().targets;
 }
@@ -309,29 +329,48 @@ std::string Model::parameters_sha256() const {
   return formats::parameters_digest(impl_->file).hex();
 }
 
-Dataset Model::read(const std::string& path, const std::string& sheet) const {
-  const pipeline::LocalInput input(path);
+Dataset Model::read(const std::string& path,
+                    const std::string& sheet,
+                    const std::stop_token& stop) const {
+  const pipeline::LocalInput input(path, stop);
   std::vector<std::string> files;
   table::Table rows = table::read_tables(
       std::array{input.path()},
-      pipeline::input_read_options(table_signature(*impl_->loaded), {.sheet = sheet}),
+      pipeline::input_read_options(table_signature(*impl_->loaded), {.sheet = sheet, .stop = stop}),
       &files);
   return pipeline::ApiAccess::make_dataset({std::move(rows), files});
 }
 
 PredictionResult pipeline::predict_table(const model::Model& loaded,
                                          Dataset data,
-                                         const RunOptions& options) {
-  PredictionInput input = dataset_input(loaded, data);
-  const Predictions predictions =
-      predict_range(loaded, input, 0, input.rows(), {thread_count(options), options.stop});
-  PredictionResult result = to_prediction_result(predictions.view(loaded.layout()), input.details);
-  result.warnings.insert(result.warnings.begin(), input.warnings.begin(), input.warnings.end());
+                                         const RunOptions& options,
+                                         bool keeps_probabilities) {
+  constexpr std::size_t kChunkOutputs = 1U << 22U;
+  const PredictionInput input = dataset_input(loaded, data);
+  const PredictionLayout layout = loaded.layout();
+  const bool keeps_values = keeps_probabilities || layout.class_bytes() == 0;
+  const std::size_t chunk = keeps_values ? input.rows() : kChunkOutputs / layout.outputs() + 1;
   const model::TrainingProfile& training = loaded.signature().training;
+  PredictionResult result;
+  RowWarnings row_warnings;
   InputCounts::Column predicted{};
-  model::count_predictions(training.prediction, predictions.view(loaded.layout()), predicted);
+  for (std::size_t first = 0; first < input.rows(); first += chunk) {
+    const Predictions predictions = predict_range(loaded,
+                                                  input,
+                                                  first,
+                                                  std::min(chunk, input.rows() - first),
+                                                  {thread_count(options), options.stop});
+    append_predictions(result, predictions.view(layout), input.details, keeps_values);
+    row_warnings.add(predictions.view(layout));
+    model::count_predictions(training.prediction, predictions.view(layout), predicted);
+  }
+  result.warnings = row_warnings.appended_to(input.warnings);
   model::add_prediction_drift_warning(training, predicted, "", result.warnings);
   return result;
+}
+
+PredictionResult Model::predict_classes(Dataset data, const RunOptions& options) const {
+  return pipeline::predict_table(*impl_->loaded, std::move(data), options, false);
 }
 
 PredictionResult Model::predict(Dataset data, const RunOptions& options) const {
@@ -366,7 +405,10 @@ PredictionResult Model::predict(const MatrixView& matrix, const RunOptions& opti
   check_records(records, impl_->loaded->signature());
   const Predictions predictions = impl_->loaded->predict(
       model::RecordRows{&records, rows}, {pipeline::thread_count(options), options.stop});
-  return pipeline::to_prediction_result(predictions.view(impl_->loaded->layout()));
+  PredictionResult result =
+      pipeline::to_prediction_result(predictions.view(impl_->loaded->layout()));
+  result.warnings.append_range(impl_->loaded->signature().input_warnings(records, {}, {}));
+  return result;
 }
 
 IntervalResult Model::intervals(const PredictionResult& predictions, double coverage) const {

@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <filesystem>
 #include <optional>
@@ -175,6 +176,11 @@ std::string without_links(const std::string& name) {
 }
 
 void write_file_durably(const std::string& name, std::span<const std::string_view> parts) {
+  produce_file_durably(name, [&](const PartWriter& write) { std::ranges::for_each(parts, write); });
+}
+
+void produce_file_durably(const std::string& name,
+                          const std::function<void(const PartWriter&)>& produce) {
   const std::string path = without_links(name);
   const std::optional<struct stat> old = status_of(path);
   if (const std::string fault = destination_problem(path, old); !fault.empty()) {
@@ -186,20 +192,19 @@ void write_file_durably(const std::string& name, std::span<const std::string_vie
   if (file.get() < 0) {
     throw error_from_errno(path, "cannot be written");
   }
-  const auto give_up = [&] {
-    const int why = errno;
-    static_cast<void>(::unlink(temporary.c_str()));
-    errno = why;
-    throw error_from_errno(path, "cannot be written");
-  };
-  for (const std::string_view part : parts) {
-    if (!write_all(file.get(), part)) {
-      give_up();
+  try {
+    produce([&](std::string_view part) {
+      if (!write_all(file.get(), part)) {
+        throw error_from_errno(path, "cannot be written");
+      }
+    });
+    if ((old && !copy_permissions(file.get(), path, *old)) || ::fsync(file.get()) != 0 ||
+        !file.close() || ::rename(temporary.c_str(), path.c_str()) != 0) {
+      throw error_from_errno(path, "cannot be written");
     }
-  }
-  if ((old && !copy_permissions(file.get(), path, *old)) || ::fsync(file.get()) != 0 ||
-      !file.close() || ::rename(temporary.c_str(), path.c_str()) != 0) {
-    give_up();
+  } catch (...) {
+    static_cast<void>(::unlink(temporary.c_str()));
+    throw;
   }
   const Descriptor directory(
       ::open(parent_directory(path).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));

@@ -22,6 +22,13 @@ namespace gradmill {
 /// Error(kInvalidInput) otherwise.
 void write_file_durably(const std::string& name, std::span<const std::string_view> parts);
 
+/// Receives the next bytes of a file.
+using PartWriter = std::function<void(std::string_view)>;
+
+/// Like write_file_durably(), with the parts that `produce` writes. Passes on what that throws.
+void produce_file_durably(const std::string& name,
+                          const std::function<void(const PartWriter&)>& produce);
+
 /// Performs a dry run of write_file_durably(). Returns why it would fail, or an empty string.
 [[nodiscard]] std::string fault_of_writing(const std::string& name);
 

@@ -153,16 +153,19 @@ std::string_view longest_prefix(std::string_view text, std::size_t limit, const 
 
 }  // namespace
 
-bool is_utf8(std::string_view text) {
-  while (!text.empty()) {
-    const Character character = first_character(text);
+std::size_t utf8_prefix(std::string_view text) {
+  std::size_t bytes = 0;
+  while (bytes < text.size()) {
+    const Character character = first_character(text.substr(bytes));
     if (character.code < 0) {
-      return false;
+      break;
     }
-    text.remove_prefix(character.bytes);
+    bytes += character.bytes;
   }
-  return true;
+  return bytes;
 }
+
+bool is_utf8(std::string_view text) { return utf8_prefix(text) == text.size(); }
 
 bool has_controls(std::string_view text) { return worst_class(text) >= CharacterClass::kControl; }
 

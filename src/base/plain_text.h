@@ -11,6 +11,8 @@
 
 namespace gradmill {
 
+/// Returns the number of bytes of `text` before its first invalid or incomplete UTF-8 character.
+[[nodiscard]] std::size_t utf8_prefix(std::string_view text);
 [[nodiscard]] bool is_utf8(std::string_view text);
 
 /// Returns whether `text` has invalid UTF-8, control characters, line separators, zero-width spaces

@@ -16,6 +16,9 @@ class StagingDirectory {
 
   [[nodiscard]] const std::filesystem::path& path() const { return path_; }
 
+  /// Deletes the directories of all objects, before an exit without destructors. Thread-safe.
+  static void remove_all();
+
  private:
   std::filesystem::path path_;
 };

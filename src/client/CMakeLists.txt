@@ -9,8 +9,9 @@ gradmill_library(
        commands/local_node.cc commands/log_pipe.cc commands/model_commands.cc commands/model_replacement.cc
        commands/model_source.cc commands/node_commands.cc commands/predict_command.cc commands/prediction_fetching.cc
        commands/prediction_input.cc commands/prediction_job.cc commands/prediction_output.cc commands/query_commands.cc
-       commands/samples_command.cc commands/serve_command.cc commands/staging.cc commands/submission.cc
-       commands/token_commands.cc commands/training_command.cc commands/up_command.cc commands/user_commands.cc
+       commands/quick_exit.cc commands/samples_command.cc commands/serve_command.cc commands/staging.cc
+       commands/submission.cc commands/token_commands.cc commands/training_command.cc commands/up_command.cc
+       commands/user_commands.cc
        report/attribution_tables.cc report/candidate_table.cc report/ensemble_profile.cc report/evaluation_tables.cc
        report/explanation_table.cc report/fault_table.cc report/file_tables.cc report/formatting.cc report/job_tables.cc
        report/json_output.cc report/metric_output.cc report/model_output.cc report/model_tables.cc report/node_tables.cc

@@ -12,8 +12,7 @@
 #include "base/error.h"
 #include "base/formats/text.h"
 #include "table/cell_text.h"
-#include "table/date_text.h"
-#include "table/read/source/decimal_separator.h"
+#include "table/separators.h"
 
 namespace gradmill::model {
 namespace {
@@ -28,8 +27,7 @@ constexpr const char* kEmptyRowError = "the row has no value in any column that 
     return input.can_encode(cell.number());
   }
   return cell.is_missing() ? input.median.has_value()
-                           : !input.date_format.empty() &&
-                                 table::parse_date_or_iso(texts[cell.text()], input.date_format);
+                           : !input.date_format.empty() && input.date_seconds(texts[cell.text()]);
 }
 
 /// Describes the values that the column `name` takes, for a user who gave the unusable `text`.
@@ -51,7 +49,7 @@ std::string expected_values(const std::string& text,
     return "numbers, and this decimal separator is ambiguous; give --decimal, or write the number "
            "without a thousands separator or with a fourth decimal place";
   }
-  if (!symbol.empty() && symbol != table::kMagnitudeUnit) {
+  if (!symbol.empty() && symbol != table::kMagnitudeUnit && !symbol.starts_with('-')) {
     return "numbers in " + formats::in_quotes(symbol);
   }
   if (text.contains('%')) {
@@ -60,21 +58,6 @@ std::string expected_values(const std::string& text,
   return input.allows_invalid_text
              ? "numbers; if the column holds codes, train with it as a category"
              : "numbers";
-}
-
-/// Returns the error for a cell that is not is_usable_cell().
-std::string cell_error(table::Cell cell,
-                       const table::TextPool& texts,
-                       const table::EncodedColumn& known,
-                       const table::Header& header) {
-  const std::string text = texts.format_cell(cell);
-  return fmt::format(
-      "column {} has {}; the model expects {}",
-      formats::in_quotes(known.name),
-      cell.is_missing() ? "no value" : formats::in_quotes(text),
-      cell.is_number()
-          ? "numbers up to 3.4e38"
-          : expected_values(text, known.name, std::get<table::NumericInput>(known.input), header));
 }
 
 /// Returns whether the model has learnt from rows without any value.
@@ -88,6 +71,20 @@ bool predicts_empty_rows(const table::Encoder& encoder) {
 }
 
 }  // namespace
+
+std::string cell_error(table::Cell cell,
+                       const table::TextPool& texts,
+                       const table::EncodedColumn& known,
+                       const table::Header& header) {
+  const std::string text = texts.format_cell(cell);
+  return fmt::format(
+      "column {} has {}; the model expects {}",
+      formats::in_quotes(known.name),
+      cell.is_missing() ? "no value" : formats::in_quotes(text),
+      cell.is_number()
+          ? "numbers up to 3.4e38"
+          : expected_values(text, known.name, std::get<table::NumericInput>(known.input), header));
+}
 
 std::string record_error(const Signature& signature,
                          std::span<const table::Cell> cells,

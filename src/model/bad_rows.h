@@ -10,6 +10,12 @@
 
 namespace gradmill::model {
 
+/// Returns the error for a cell that the numeric or date column `known` cannot encode.
+[[nodiscard]] std::string cell_error(table::Cell cell,
+                                     const table::TextPool& texts,
+                                     const table::EncodedColumn& known,
+                                     const table::Header& header);
+
 /// Returns why a row cannot be predicted, or "" if it can. `cells` has a cell for each column of
 /// the encoder, as table::read_record_field() returns it. `texts` has the values of the text
 /// columns.

@@ -11,8 +11,6 @@
 #include "model/signature.h"
 #include "table/cell_text.h"
 #include "table/date_text.h"
-#include "table/encode/input_cells.h"
-#include "table/profile/column_typing.h"
 
 namespace gradmill::model {
 namespace {
@@ -134,34 +132,32 @@ Diagnostic value_warning(const char* code,
                                  consequence)};
 }
 
-std::optional<Diagnostic> utc_offset_warning(const auto& column, const std::string& format) {
-  const bool had_offset = table::has_utc_offset(format);
+/// Returns a warning if only the training times or only the new ones may be in UTC.
+std::optional<Diagnostic> utc_offset_warning(const auto& column, const table::NumericInput& input) {
+  using Clock = table::NumericInput::Clock;
+  const bool had_offset = table::has_utc_offset(input.date_format);
   const auto example = find_cell_text(column, [&](const std::string& text) {
-    const std::optional<std::string> found = table::matching_date_format(text, format);
-    return found && table::has_utc_offset(*found) != had_offset;
+    const std::optional<table::DateTime> time = table::parse_date(text, input.date_format);
+    if (!time || input.clock == Clock::kInstant) {
+      return time && time->offset.has_value() != had_offset;
+    }
+    // Local times may have the offset 0 too, but they do not call it Z or UTC.
+    return input.clock == Clock::kUtc ? time->offset != 0 && text.contains(':')
+                                      : time->offset == 0 && (!had_offset || !text.ends_with("00"));
   });
   if (!example) {
     return std::nullopt;
   }
+  const std::string consequence =
+      input.clock == Clock::kInstant
+          ? fmt::format("had {} UTC offset; a time without one counts as UTC",
+                        had_offset ? "a" : "no")
+          : fmt::format("were {}in UTC; the model uses the hour as it is written",
+                        input.clock == Clock::kUtc ? "" : "not ");
   return value_warning("utc_offset",
                        column.name,
                        *example,
-                       fmt::format("but the training times had {} UTC offset; a time without one "
-                                   "counts as UTC, so write times as in training",
-                                   had_offset ? "a" : "no"));
-}
-
-std::optional<Diagnostic> other_unit_warning(const auto& column, const table::Unit& unit) {
-  for (const table::Cell cell : column.cells) {
-    if (cell.is_text() && table::split_quantity(column.texts.prefix(cell.text()))) {
-      return value_warning(
-          "mixed_units",
-          column.name,
-          column.format_cell(cell),
-          "which is treated as missing; convert it to " + formats::in_quotes(unit.symbol));
-    }
-  }
-  return std::nullopt;
+                       "but the training times " + consequence + ", so write times as in training");
 }
 
 /// Returns a warning if a category is known only as another spelling of its number. 1.0 for 1 is
@@ -186,24 +182,6 @@ std::optional<Diagnostic> respelled_category_warning(const auto& column,
                        "which is taken for the training category " + formats::in_quotes(known));
 }
 
-/// Returns a warning if a column seems to have 12 where training had 12%.
-std::optional<Diagnostic> bare_percentage_warning(const table::Column& column,
-                                                  const table::EncodedColumn& known,
-                                                  const table::Header& header) {
-  for (std::size_t row = 0; row < column.cells.size(); ++row) {
-    if (const table::Cell cell = column.cells[row];
-        cell.is_number() && table::is_bare_percentage(cell.number(), known, header) &&
-        !column.original_text(row).contains('%')) {
-      return value_warning("mixed_units",
-                           column.name,
-                           column.format_cell(cell),
-                           "but the training values were percentages; 12% is 0.12, so add the sign "
-                           "or divide by 100");
-    }
-  }
-  return std::nullopt;
-}
-
 /// Returns whether most_specific_warning() can concern only the column's missing values.
 bool is_plain_number(const table::EncodedColumn& known) {
   const auto* const number = std::get_if<table::NumericInput>(&known.input);
@@ -215,9 +193,8 @@ std::optional<Diagnostic> notation_warning(const auto& column, const table::Enco
     return respelled_category_warning(column, *category);
   }
   const auto* const number = std::get_if<table::NumericInput>(&known.input);
-  return number == nullptr || number->date_format.empty()
-             ? std::nullopt
-             : utc_offset_warning(column, number->date_format);
+  return number == nullptr || number->date_format.empty() ? std::nullopt
+                                                          : utc_offset_warning(column, *number);
 }
 
 std::optional<Diagnostic> most_specific_warning(const auto& column,
@@ -234,7 +211,7 @@ std::set<double> numeric_labels(const std::vector<std::string>& labels) {
   std::set<double> numbers;
   table::TextPool texts;
   for (const std::string& label : labels) {
-    if (const table::Cell cell = table::parse_cell(label, '.', texts); cell.is_number()) {
+    if (const table::Cell cell = table::parse_cell(label, texts); cell.is_number()) {
       numbers.insert(cell.number());
     }
   }
@@ -250,28 +227,6 @@ std::optional<Diagnostic> column_warning(const table::Column& column,
   return most_specific_warning(column, known);
 }
 
-std::optional<Diagnostic> unit_warning(const table::Column& column,
-                                       const table::EncodedColumn& known,
-                                       const table::Header& header) {
-  const auto* const number = std::get_if<table::NumericInput>(&known.input);
-  if (number == nullptr) {
-    return std::nullopt;
-  }
-  if (const auto unit = header.units.find(known.name); unit != header.units.end()) {
-    auto warning = other_unit_warning(column, unit->second);
-    return warning || unit->second.symbol != "%" ? warning
-                                                 : bare_percentage_warning(column, known, header);
-  }
-  if (std::abs(number->mean) <= 1 || !table::number_signs(column).contains("%")) {
-    return std::nullopt;
-  }
-  return value_warning(
-      "mixed_units",
-      column.name,
-      "%",
-      "but the training values had no sign and exceeded 1; 12% is 0.12, so remove the sign");
-}
-
 std::optional<Diagnostic> date_order_warning(const table::Column& column,
                                              const table::EncodedColumn& known) {
   const auto* const number = std::get_if<table::NumericInput>(&known.input);
@@ -281,8 +236,7 @@ std::optional<Diagnostic> date_order_warning(const table::Column& column,
     return std::nullopt;
   }
   const auto example = find_cell_text(column, [&](const std::string& text) {
-    return !table::parse_date_seconds(text, number->date_format) &&
-           table::parse_date_seconds(text, *swapped);
+    return !table::parse_date_as(text, number->date_format) && table::parse_date_as(text, *swapped);
   });
   if (!example) {
     return std::nullopt;
@@ -293,7 +247,7 @@ std::optional<Diagnostic> date_order_warning(const table::Column& column,
                                      "but the training format is " + number->date_format +
                                          ", so the day and month of other rows may be exchanged");
   warning.remedy = {
-      "date_format", swapped->substr(0, swapped->find_first_of(" T")), "use ISO 8601 dates, or {}"};
+      "date_format", std::string(table::date_part(*swapped)), "use ISO 8601 dates, or {}"};
   return warning;
 }
 
@@ -320,7 +274,7 @@ Diagnostics Signature::input_warnings(const table::CellRows& rows,
       warnings.push_back(*std::move(warning));
     }
   }
-  if (row_starts.size() >= kDriftRowsMin) {
+  if (row_starts.size() >= kDriftRowsMin && !counts.columns.empty()) {
     add_drift_warnings(training, counts, "", warnings);
   }
   return warnings;

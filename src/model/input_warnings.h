@@ -19,11 +19,6 @@ namespace gradmill::model {
                                                        const table::EncodedColumn& known,
                                                        const std::set<double>& labels);
 
-/// Returns a warning if a column of a validation table has another unit than in training.
-[[nodiscard]] std::optional<Diagnostic> unit_warning(const table::Column& column,
-                                                     const table::EncodedColumn& known,
-                                                     const table::Header& header);
-
 /// Returns a warning if a date of `column` is valid only with its day and month exchanged.
 [[nodiscard]] std::optional<Diagnostic> date_order_warning(const table::Column& column,
                                                            const table::EncodedColumn& known);

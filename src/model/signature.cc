@@ -45,9 +45,11 @@ std::vector<const table::Column*> targets_in(const table::Table& table,
 }
 
 /// Treats a few unparsable or oversized values in a validation table as missing, as training does.
-/// Returns a warning, unless there are none, or over a quarter, which suggests a wrong column.
+/// Returns a warning if there are any. Throws if they exceed a quarter, which suggests a wrong
+/// column.
 std::optional<Diagnostic> mark_invalid_cells_missing(table::Column& column,
-                                                     const table::EncodedColumn& known) {
+                                                     const table::EncodedColumn& known,
+                                                     const table::Header& header) {
   const auto* const number = std::get_if<table::NumericInput>(&known.input);
   if (number == nullptr || !number->median) {
     return std::nullopt;
@@ -57,13 +59,20 @@ std::optional<Diagnostic> mark_invalid_cells_missing(table::Column& column,
       return cell.is_number() && !number->can_encode(cell.number());
     }
     const std::string_view text = column.texts.prefix(cell.text());
-    return !number->treats_as_missing(text) &&
-           (number->date_format.empty() || !table::parse_date_or_iso(text, number->date_format));
+    if (!number->date_format.empty()) {
+      return !number->treats_as_missing(text) && !number->date_seconds(text);
+    }
+    return !number->treats_as_missing(text) || table::is_numeric_field(text) ||
+           table::split_quantity(text);
   };
   const auto first = std::find_if(column.cells.begin(), column.cells.end(), is_invalid);
   const auto count = static_cast<std::size_t>(std::count_if(first, column.cells.end(), is_invalid));
-  if (count == 0 || 4 * count > column.cells.size()) {
+  if (count == 0) {
     return std::nullopt;
+  }
+  if (4 * count > column.cells.size()) {
+    throw invalid_input(column.row_name(first.row()) + ": " +
+                        cell_error(*first, column.texts, known, header));
   }
   Diagnostic warning = {.code = "invalid_values",
                         .column = column.name,
@@ -116,9 +125,24 @@ void apply_date_format(table::Table& table, const table::Encoder& encoder) {
   }
 }
 
+/// Makes a missing-value marker such as NA a label again if it is one of the model's `classes`.
+void restore_marker_classes(table::Column& column, std::span<const std::string> classes) {
+  if (column.spellings.literals().size() == 0 ||
+      std::ranges::none_of(classes, table::is_missing_marker)) {
+    return;
+  }
+  column.reinterpret([&](table::Cell cell, std::size_t row) {
+    const std::string text(formats::trimmed(cell.is_missing() ? column.original_text(row) : ""));
+    return !text.empty() && std::ranges::contains(classes, text)
+               ? table::Cell::of_text(column.texts.intern(text))
+               : cell;
+  });
+}
+
+enum class TableUse : std::uint8_t { kTraining, kValidation, kPrediction };
+
 /// Converts the cells of the model's columns to their types in training, and returns warnings.
-/// In a table to predict, the meaning of a cell does not depend on other rows.
-Diagnostics interpret_columns(table::Table& table, const Signature& signature, bool is_to_predict) {
+Diagnostics interpret_columns(table::Table& table, const Signature& signature, TableUse use) {
   if (table.has_dates_as_seconds) {
     return {};  // It was decoded from features.
   }
@@ -132,42 +156,25 @@ Diagnostics interpret_columns(table::Table& table, const Signature& signature, b
       table::apply_na_values(column, header.format);
     }
   }
-  if (is_to_predict && !table.format.date_format.empty()) {
+  if (use == TableUse::kPrediction && !table.format.date_format.empty()) {
     apply_date_format(table, signature.encoder);
   }
-  const bool overrides_decimal =
-      table.format.decimal && table.format.decimal != header.format.decimal;
+  const auto origin = table::CellOrigin::of(table, use == TableUse::kTraining);
+  const bool has_classes = !signature.labels.empty() || !header.target_classes.empty();
   Diagnostics warnings;
-  const auto report = [&](std::optional<Diagnostic> warning) {
-    if (warning) {
-      warnings.push_back(*std::move(warning));
-    }
-  };
   for (table::Column& column : table.columns) {
+    const bool is_target = std::ranges::contains(header.targets, column.name);
     if (const auto found = features.find(column.name); found != features.end()) {
-      const table::EncodedColumn& known = *found->second;
-      const auto* const number = std::get_if<table::NumericInput>(&known.input);
-      if (is_to_predict) {
-        table::read_feature(column, known, header, table.format);
-      } else {
-        if (!overrides_decimal && number != nullptr && number->date_format.empty()) {
-          report(table::apply_training_decimal(column, header));
-        }
-        table::interpret_feature(column, known, header);
+      table::read_feature(column, *found->second, header, origin);
+      if (auto warning = date_order_warning(column, *found->second)) {
+        warnings.push_back(*std::move(warning));
       }
-      report(date_order_warning(column, known));
     } else if (std::ranges::contains(signature.text_columns, column.name)) {
-      column.restore_text();
-    } else if (signature.labels.empty() && header.target_classes.empty() &&
-               std::ranges::contains(header.targets, column.name)) {
-      if (is_to_predict) {
-        table::read_numbers(column, header, table.format);
-        continue;
-      }
-      if (!overrides_decimal) {
-        report(table::apply_training_decimal(column, header));
-      }
-      table::interpret_numbers(column, header);
+      table::read_names(column, header);
+    } else if (is_target && has_classes) {
+      restore_marker_classes(column, signature.labels);
+    } else if (is_target || column.name == header.weight) {
+      table::read_numbers(column, header, origin);
     }
   }
   return warnings;
@@ -292,8 +299,10 @@ Diagnostics Signature::prepare_table(table::Table& table,
              ": the first row is treated as a header; this model matches columns by position"});
   }
   name_columns(table);
-  std::ranges::move(interpret_columns(table, *this, incomplete != nullptr),
-                    std::back_inserter(warnings));
+  std::ranges::move(
+      interpret_columns(
+          table, *this, incomplete != nullptr ? TableUse::kPrediction : TableUse::kValidation),
+      std::back_inserter(warnings));
   std::map<std::string_view, table::Column*> by_name;
   for (table::Column& column : table.columns) {
     by_name.emplace(column.name, &column);
@@ -312,10 +321,8 @@ Diagnostics Signature::prepare_table(table::Table& table,
     }
     fill_bad_rows(*column->second, known, table.bad_rows);
     std::optional<Diagnostic> warning;
-    std::optional<Diagnostic> further;
     if (incomplete == nullptr) {
-      warning = mark_invalid_cells_missing(*column->second, known);
-      further = unit_warning(*column->second, known, encoder.header());
+      warning = mark_invalid_cells_missing(*column->second, known, encoder.header());
     }
     if (warning) {
       warnings.push_back(*warning);
@@ -323,9 +330,7 @@ Diagnostics Signature::prepare_table(table::Table& table,
     if (warnings.size() >= kInputWarningsMax) {
       continue;
     }
-    if (!further) {
-      further = column_warning(*column->second, known, misplaced);
-    }
+    const std::optional<Diagnostic> further = column_warning(*column->second, known, misplaced);
     if (further &&
         !(warning && further->code == "unseen_values")) {  // Invalid values are now missing.
       warnings.push_back(*further);
@@ -344,9 +349,10 @@ Diagnostics Signature::prepare_table(table::Table& table,
   throw invalid_input(with_context(name, error).diagnostic());
 }
 
-void Signature::interpret_table(table::Table& table) const {
+void Signature::interpret_table(table::Table& table, bool is_training) const {
   name_columns(table);
-  static_cast<void>(interpret_columns(table, *this, false));
+  static_cast<void>(
+      interpret_columns(table, *this, is_training ? TableUse::kTraining : TableUse::kValidation));
 }
 
 std::set<std::string> Signature::used_columns() const {

@@ -65,8 +65,9 @@ struct Signature {
   void name_columns(table::Table& table) const;
 
   /// Names the columns of `table` and converts its cells to their types in training. Unlike
-  /// prepare_table(), it does not check the values.
-  void interpret_table(table::Table& table) const;
+  /// prepare_table(), it does not check the values. `is_training` says that the rows are training
+  /// rows.
+  void interpret_table(table::Table& table, bool is_training = false) const;
 
   /// Validates `table` as model input and renames its columns to the names used in training.
   ///

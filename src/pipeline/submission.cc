@@ -15,6 +15,7 @@
 #include "pipeline/vision/cnn_job.h"
 #include "pipeline/vision/cnn_recipe.h"
 #include "pipeline/workflow/table_workflow.h"
+#include "table/cell_text.h"
 #include "table/profile/table_codec.h"
 #include "table/read/array_table.h"
 #include "table/read/formats/file_format.h"
@@ -83,9 +84,10 @@ class JobCreator {
     if (stored_.empty() && (objects_.empty() || !resolvers_.stored_file)) {
       // A job with a backbone encodes the rows itself, and embeds their texts.
       const AnyFiles files(files_of);
-      return options_.backbone.empty()
-                 ? make_job_here(files)
-                 : (*this)(read_data_set(manifest_.files, options_.reading, files));
+      table::ReadOptions reading = options_.reading;
+      reading.stop = options_.stop;
+      return options_.backbone.empty() ? make_job_here(files)
+                                       : (*this)(read_data_set(manifest_.files, reading, files));
     }
     add_files(manifest_.files.training, files_of);
     add_files(manifest_.files.validation, files_of);
@@ -95,8 +97,29 @@ class JobCreator {
     return source_job();
   }
 
+  /// Applies the missing-value markers to a table that was built in memory.
+  void apply_markers(table::Table& rows) const {
+    const table::TextFormat& given = options_.reading.format;
+    if (rows.format.na_values) {
+      return;
+    }
+    rows.format.na_values = given.na_values;
+    for (table::Column& column : rows.columns) {
+      if (column.name != kAppendedWeightColumn) {
+        table::apply_na_values(column, given);
+      }
+    }
+  }
+
   TrainingJob operator()(DataSet data) {
     require_table_options();
+    if (!data.training.format.decimal) {
+      data.training.format.decimal = options_.reading.format.decimal;
+    }
+    apply_markers(data.training);
+    if (data.validation) {
+      apply_markers(*data.validation);
+    }
     if (options_.backbone.empty()) {
       add_parsed_tables(std::move(data), std::bind_front(&StageRunner::keep, &runner_), manifest_);
       return make_table_job({manifest_, options_, table::local_files()}, runner_);

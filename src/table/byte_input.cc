@@ -13,6 +13,7 @@
 #include "base/error.h"
 #include "base/plain_text.h"
 #include "base/spill_file.h"
+#include "base/stop.h"
 #include "table/gzip_reader.h"
 
 namespace gradmill::table {
@@ -93,6 +94,7 @@ bool ByteInput::read(std::string& bytes) {
 }
 
 void ByteInput::check_size(std::uint64_t bytes) const {
+  throw_if_stopped(stop_);
   check_decompressed_size(name_, bytes, bytes_max_);
 }
 

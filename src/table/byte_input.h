@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <memory>
 #include <span>
+#include <stop_token>
 #include <string>
 #include <string_view>
 
@@ -44,6 +45,9 @@ class ByteInput {
   /// this instead of read(), not after it.
   [[nodiscard]] Descriptor as_file();
 
+  /// Makes read() and check_size() throw Error(kCancelled) after a request of `stop`.
+  void stop_on(std::stop_token stop) { stop_ = std::move(stop); }
+  [[nodiscard]] const std::stop_token& stop() const noexcept { return stop_; }
   /// Returns the limit on the decompressed size.
   [[nodiscard]] std::uint64_t bytes_max() const noexcept { return bytes_max_; }
   /// Throws if `bytes` exceeds bytes_max(). For readers that expand the input themselves.
@@ -63,6 +67,7 @@ class ByteInput {
   std::unique_ptr<ByteSource> source_;  // Null when reading from memory.
   std::unique_ptr<GzipReader, Close> reader_;
   std::string start_;
+  std::stop_token stop_;
   std::uint64_t bytes_read_ = 0;
   std::uint64_t bytes_max_ = UINT64_MAX;
 };

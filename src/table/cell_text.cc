@@ -12,7 +12,9 @@
 #include "base/formats/number_field.h"
 #include "base/formats/text.h"
 #include "base/number.h"
+#include "table/separators.h"
 #include "table/text_input.h"
+#include "table/unicode.h"
 
 namespace gradmill::table {
 namespace {
@@ -26,7 +28,8 @@ constexpr std::array<std::string_view, 29> kMissingMarkers = {
 };
 
 /// Thousands separators, besides whichever of comma and point is not the decimal separator.
-constexpr auto kSeparators = std::to_array<std::string_view>({" ", "'", "\u00A0", "\u202F"});
+constexpr auto kSeparators =
+    std::to_array<std::string_view>({" ", "'", "\u2019", "\u00A0", "\u202F", "\u2009"});
 
 std::string_view separator_at(std::string_view text, char decimal) {
   const std::string_view other = decimal == '.' ? "," : ".";
@@ -47,7 +50,8 @@ std::optional<std::string> strip_thousands_separators(std::string_view field, ch
   constexpr std::size_t kGroup = 3;
   std::string plain;
   std::string_view separator;
-  std::size_t digits = 0;  // Digits since the last separator.
+  std::size_t digits = 0;       // Digits since the last separator.
+  std::size_t inner_group = 0;  // The size of the groups between separators: 2 in India.
   while (!field.empty() && field.front() != decimal && field.front() != 'e' &&
          field.front() != 'E') {
     const std::string_view found = separator_at(field, decimal);
@@ -58,7 +62,12 @@ std::optional<std::string> strip_thousands_separators(std::string_view field, ch
       continue;
     }
     const bool is_first = separator.empty();
-    if (digits == 0 || digits > kGroup || (!is_first && (digits != kGroup || found != separator))) {
+    if (!is_first && inner_group == 0) {
+      const bool is_indian = found == "," && digits == 2 && plain.size() <= 2 * digits;
+      inner_group = is_indian ? 2 : kGroup;
+    }
+    if (digits == 0 || digits > kGroup ||
+        (!is_first && (digits != inner_group || found != separator))) {
       return std::nullopt;
     }
     if (is_first && plain[plain.size() - digits] == '0') {
@@ -91,7 +100,22 @@ bool take_suffix(std::string_view& text, std::string_view suffix) {
 }
 
 bool take_minus(std::string_view& text) {
-  return take_prefix(text, "-") || take_prefix(text, "\u2212");
+  // The apostrophe keeps a spreadsheet from taking the field for a formula.
+  return take_prefix(text, "-") || take_prefix(text, "\u2212") || take_prefix(text, "\u2013") ||
+         take_prefix(text, "'-");
+}
+
+/// Strips a sign after the amount, and returns true if it is a minus. The dash of 12,- stands for
+/// the decimals, and the plus of 65+ for "or more".
+bool take_final_sign(std::string_view& text, char decimal) {
+  if (take_suffix(text, std::string{decimal, '-'})) {
+    return false;
+  }
+  const bool is_minus = take_suffix(text, "-") || take_suffix(text, "\u2212");
+  if (is_minus || (text.contains(decimal) && take_suffix(text, "+"))) {
+    text = formats::trimmed(text);
+  }
+  return is_minus;
 }
 
 /// Strips a currency or percent sign and adjacent spaces from either end. Returns true if found.
@@ -117,15 +141,17 @@ bool take_parentheses(std::string_view& text) {
 bool may_be_number(std::string_view field) {
   bool has_digit = false;
   char last = 0;
+  bool has_inner_dash = false;
   for (const char byte : field) {
     if (byte > '9' && byte <= 'z' && byte != 'e' && byte != 'E') {
       // A letter can only be the magnitude of money.
       return has_digit && std::ranges::any_of(
                               field, [](unsigned char any) { return any == '$' || any >= 0x80; });
     }
-    if (byte == '-' && is_digit(last)) {
+    if (has_inner_dash && is_digit(byte)) {
       return false;
     }
+    has_inner_dash = byte == '-' && is_digit(last);
     has_digit = has_digit || is_digit(byte);
     last = byte;
   }
@@ -133,8 +159,7 @@ bool may_be_number(std::string_view field) {
 }
 
 /// Parses an ambiguous field such as 7.492 or 7,492, and returns nullopt for any other shape. This
-/// shortcut matters because a file with only such numbers never reveals its decimal separator and
-/// cannot use the reader's fast path.
+/// shortcut matters because such numbers are parsed with both separators.
 std::optional<double> parse_ambiguous_number(std::string_view field, char decimal) {
   constexpr std::size_t kSuffixLength = 4;
   const bool is_negative = take_prefix(field, "-");
@@ -188,14 +213,15 @@ std::optional<double> parse_formatted_number(std::string_view field, char decima
   field = formats::trimmed(field);
   const bool is_percentage = field.contains('%');
   const bool is_parenthesized = take_parentheses(field);
-  bool is_negative = is_parenthesized || take_minus(field);
+  bool is_negative = is_parenthesized || take_minus(field) || take_final_sign(field, decimal);
   std::string_view exponent;
   if (take_unit(field)) {
-    is_negative = is_negative || take_minus(field) || take_parentheses(field);
+    is_negative = is_negative || take_minus(field) || take_parentheses(field) ||
+                  take_final_sign(field, decimal);
     const std::size_t digits = field.find_last_of("0123456789") + 1;
     exponent = is_percentage ? "" : magnitude_exponent(formats::trimmed(field.substr(digits)));
     field = exponent.empty() ? field : field.substr(0, digits);
-  } else if (is_parenthesized && !field.contains('.')) {
+  } else if (is_parenthesized && (field.size() < 2 || field[field.size() - 2] == ',')) {
     return std::nullopt;  // (1) is more likely a footnote, and (1,5) an interval.
   }
   std::optional<std::string> plain = strip_thousands_separators(field, decimal);
@@ -232,17 +258,22 @@ bool is_missing_marker(std::string_view field) {
   return field.empty() || std::any_of(kMissingMarkers.begin(), kMissingMarkers.end(), is_field);
 }
 
-Cell parse_cell(std::string_view field, char decimal, TextPool& texts) {
+bool is_placeholder(std::string_view text) {
+  const std::string word = to_lower_ascii(std::string(text));
+  return word.find_first_not_of("-.*?:_") == std::string::npos || text == "None" || word == "na" ||
+         word == "n.a." || word == "n.d." || word == "missing" || word == "unknown" ||
+         word == "\u2013" || word == "\u2014";
+}
+
+Cell parse_cell(std::string_view field, TextPool& texts) {
   // Trim so that quoted and unquoted fields give the same value.
   field = formats::trimmed(field);
-  std::string converted;
-  if (std::any_of(field.begin(), field.end(), [](unsigned char byte) { return byte >= 0x80; })) {
-    field = converted = to_utf8(std::string(field));
-  }
+  const char decimal = field.contains(',') ? ',' : '.';
   std::optional<double> number = parse_formatted_number(field, decimal);
-  if (!number && decimal != '.') {
-    // settle_points() later checks this against the rest of the column.
-    number = parse_formatted_number(field, '.');
+  // Three points are more likely those of an IP address than of a number in the billions.
+  if (const auto points = std::ranges::count(field, '.');
+      !number && (decimal == ',' || points == 2)) {
+    number = parse_formatted_number(field, other_separator(decimal));
   }
   if (number) {
     return std::isfinite(*number) ? Cell::of_number(*number) : Cell();
@@ -250,7 +281,8 @@ Cell parse_cell(std::string_view field, char decimal, TextPool& texts) {
   if (is_missing_marker(field)) {
     return {};
   }
-  return Cell::of_text(texts.intern(field));
+  return Cell::of_text(is_ascii(field) ? texts.intern(field)
+                                       : texts.intern(normalized_text(field)));
 }
 
 Cell name_cell(Cell cell, std::string_view field, TextPool& texts) {
@@ -265,7 +297,11 @@ Cell name_cell(Cell cell, std::string_view field, TextPool& texts) {
 std::vector<double> na_numbers(const TextFormat& format) {
   std::vector<double> numbers;
   for (const std::string& marker : format.na_values.value_or(std::vector<std::string>())) {
-    if (const auto number = parse_formatted_number(marker, '.'); number && std::isfinite(*number)) {
+    const char decimal = format.decimal.value_or('.');
+    const auto number = parse_formatted_number(marker, decimal).or_else([&] {
+      return parse_formatted_number(marker, other_separator(decimal));
+    });
+    if (number && std::isfinite(*number)) {
       numbers.push_back(*number);
     }
   }
@@ -278,8 +314,9 @@ void apply_na_values(Column& column, const TextFormat& format) {
   }
   const auto string_cell = [&](std::string_view text) {
     text = formats::trimmed(text);
-    return text.empty() ? Cell() : Cell::of_text(column.texts.intern(text));
+    return text.empty() ? Cell() : Cell::of_text(column.texts.intern(normalized_text(text)));
   };
+  const NumberForms forms(column);
   std::vector<Cell> markers;
   std::ranges::transform(*format.na_values, std::back_inserter(markers), string_cell);
   std::ranges::transform(na_numbers(format), std::back_inserter(markers), Cell::of_number);
@@ -287,6 +324,10 @@ void apply_na_values(Column& column, const TextFormat& format) {
     if (cell.is_missing()) {
       const std::string text = column.original_text(row);
       cell = is_missing_marker(text) ? string_cell(text) : cell;
+    }
+    if (cell.is_number() && forms.at(row, cell).value_or(NumberForm()).ambiguous != 0) {
+      const std::string text = column.original_text(row);
+      return std::ranges::contains(*format.na_values, formats::trimmed(text)) ? Cell() : cell;
     }
     return std::ranges::contains(markers, cell) ? Cell() : cell;
   });

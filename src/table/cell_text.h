@@ -19,8 +19,9 @@ inline constexpr auto kNumberSigns =
 [[nodiscard]] std::string_view magnitude_exponent(std::string_view suffix);
 
 /// Parses `field` as a number with the decimal separator `decimal`. Accepts thousands separators
-/// (1,234.5) and currency and percent signs ($5 is 5, 12% is 0.12). Returns nullopt if the
-/// field is not a number, and infinity if it is outside the range of double.
+/// (1,234.5 and 1,23,456), currency and percent signs ($5 is 5, 12% is 0.12), and a sign after the
+/// amount (12.50-). Returns nullopt if the field is not a number, and infinity if it is outside the
+/// range of double.
 [[nodiscard]] std::optional<double> parse_formatted_number(std::string_view field, char decimal);
 
 /// Returns whether `field` parses as a number with either a decimal point or a decimal comma.
@@ -29,9 +30,15 @@ inline constexpr auto kNumberSigns =
 /// Returns whether `field` is empty or a missing-value marker such as NA, NaN, NULL, ? or inf.
 [[nodiscard]] bool is_missing_marker(std::string_view field);
 
-/// Converts a text field to a cell. Empty fields, missing-value markers (NA, NaN, NULL, ...) and
-/// non-finite numbers become missing values. Other non-numeric text is interned in `texts`.
-[[nodiscard]] Cell parse_cell(std::string_view field, char decimal, TextPool& texts);
+/// Returns whether `text` is an informal missing-value marker. This applies only to numeric
+/// columns, because "unknown" can be a real category.
+[[nodiscard]] bool is_placeholder(std::string_view text);
+
+/// Converts a text field of any format to a cell, whatever the other fields are. A number may have
+/// either decimal separator, and is a fraction if it has two readings; see separators.h. Empty
+/// fields, missing-value markers (NA, NaN, NULL, ...) and non-finite numbers become missing values.
+/// Other text is normalised to NFC and interned in `texts`.
+[[nodiscard]] Cell parse_cell(std::string_view field, TextPool& texts);
 
 /// Returns the cell of a class, category or text that was written as `field` and parsed as `cell`.
 /// It formats as the trimmed field, unless it is a missing value.
@@ -41,7 +48,7 @@ inline constexpr auto kNumberSigns =
 [[nodiscard]] std::vector<double> na_numbers(const TextFormat& format);
 
 /// Makes TextFormat::na_values, if set, the missing-value markers of a parsed column. The default
-/// markers become ordinary text.
+/// markers become ordinary text. An ambiguous number matches only a marker with the same text.
 void apply_na_values(Column& column, const TextFormat& format);
 
 /// Returns a key that is equal for spellings of one value: lower case, with 1 and 0 as true and

@@ -91,6 +91,7 @@ Packed pack(char* codes, std::span<const Cell> cells, double scale) {
 struct CellCodec {
   std::size_t bytes = 0;  ///< Size of one encoded cell.
   double scale = 1;       ///< Fixed-point scale: 10 to the power of the number of decimal places.
+  bool is_integral = false;
   Packed (*pack)(char*, std::span<const Cell>, double) = nullptr;
   Cell (*unpack)(const char*, std::size_t, double) = nullptr;
 
@@ -102,7 +103,7 @@ struct CellCodec {
 
 template <class Code>
 constexpr CellCodec make_codec(double scale = 1) {
-  return {sizeof(Code), scale, pack<Code>, unpack<Code>};
+  return {sizeof(Code), scale, std::is_integral_v<Code>, pack<Code>, unpack<Code>};
 }
 
 /// All codecs, narrowest first. The last codec can represent any cell.
@@ -194,6 +195,12 @@ Cells Cells::without_numbers() const {
     index += kChunkCells;
   }
   return others;
+}
+
+bool Cells::has_only_small_integers() const {
+  return std::ranges::all_of(chunks_, [](const Chunk& chunk) {
+    return kCodecs[chunk.codec].is_integral && kCodecs[chunk.codec].scale == 1;
+  });
 }
 
 std::size_t Cells::bytes() const {

@@ -101,6 +101,8 @@ class Cells {
   [[nodiscard]] Iterator end() const { return {*this, size()}; }
   /// Returns a column's text and missing cells in row order, skipping its numbers.
   [[nodiscard]] Cells without_numbers() const;
+  /// Returns true only if no number has a fraction. It may return false beyond nine digits.
+  [[nodiscard]] bool has_only_small_integers() const;
   /// Returns the number of bytes allocated for the encoded cells, in memory or on disk.
   [[nodiscard]] std::size_t bytes() const;
 

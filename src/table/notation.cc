@@ -8,9 +8,8 @@
 namespace gradmill::table {
 
 std::string Notation::format(double value) const {
-  const auto exponent = static_cast<char>(symbols & ~kDecimalComma);
   const double size = std::abs(value);
-  const bool is_fixed = exponent == 0 && size < 1e21 && (size == 0 || size > 1e-21);
+  const bool is_fixed = exponent() == 0 && size < 1e21 && (size == 0 || size > 1e-21);
   const auto style = is_fixed ? std::chars_format::fixed : std::chars_format::scientific;
   std::array<char, 32 + UINT8_MAX> buffer{};
   std::string text(buffer.begin(), std::to_chars(buffer.begin(), buffer.end(), size, style).ptr);
@@ -25,8 +24,8 @@ std::string Notation::format(double value) const {
   } else if (width == 0 && text.starts_with("0.")) {
     text.erase(0, 1);
   }
-  std::ranges::replace(text, 'e', exponent == 0 ? 'e' : exponent);
-  std::ranges::replace(text, '.', (symbols & kDecimalComma) == 0 ? '.' : ',');
+  std::ranges::replace(text, 'e', exponent() == 0 ? 'e' : exponent());
+  std::ranges::replace(text, '.', decimal());
   return value < 0 ? '-' + text : text;
 }
 

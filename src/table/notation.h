@@ -9,11 +9,20 @@ namespace gradmill::table {
 /// A number format. A value is written with its shortest digits, and then padded with zeros.
 struct Notation {
   static constexpr std::uint8_t kDecimalComma = 0x80;
+  /// Marks a number that its format stores as a number, so that 1.234 cannot mean 1234.
+  static constexpr std::uint8_t kExact = 0x02;
 
   std::uint8_t width = 1;    ///< The minimum number of digits before the decimal separator.
   std::uint8_t places = 0;   ///< The minimum number of digits after it.
-  std::uint8_t symbols = 0;  ///< The exponent's letter or 0, plus kDecimalComma if it applies.
+  std::uint8_t symbols = 0;  ///< The exponent's letter or 0, plus any of the two flags.
 
+  [[nodiscard]] constexpr char exponent() const {
+    return static_cast<char>(symbols & ~(kDecimalComma | kExact));
+  }
+  [[nodiscard]] constexpr char decimal() const {
+    return (symbols & kDecimalComma) == 0 ? '.' : ',';
+  }
+  [[nodiscard]] constexpr bool is_exact() const { return (symbols & kExact) != 0; }
   /// Returns the three members as the bytes of one integer, starting with the lowest.
   [[nodiscard]] constexpr unsigned code() const {
     return width + 0x100U * places + 0x10000U * symbols;

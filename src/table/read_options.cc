@@ -38,7 +38,7 @@ void TextFormat::check() const {
       })) {
     throw invalid_option(
         "encoding",
-        formats::in_quotes(encoding) + " is not the name of an encoding, such as utf-8 or latin1");
+        formats::in_quotes(encoding) + " is not the name of an encoding, such as utf-8 or cp1252");
   }
 }
 

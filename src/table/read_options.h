@@ -6,22 +6,23 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <stop_token>
 #include <string>
 #include <string_view>
 #include <vector>
 
 namespace gradmill::table {
 
-/// How a text table is written. A property that is unset is detected. Models store the format of
-/// their training data.
+/// How a table is written. A separator or header that is unset is inferred. Models store the format
+/// of their training data.
 struct TextFormat {
   std::optional<char> delimiter{};  ///< A space means any run of spaces and tabs.
   std::optional<char> decimal{};    ///< The decimal separator, '.' or ','.
   std::optional<bool> has_header{};
-  std::string encoding{};  ///< An iconv(3) name, such as "latin1".
+  std::string encoding{};  ///< An iconv(3) name, such as "cp1252". Empty means UTF-8.
   /// Replaces the default missing-value markers, such as NA. An empty field is always missing.
   std::optional<std::vector<std::string>> na_values{};
-  /// Whether related data had decimal commas. Decides only if all numbers are like 1,234.
+  /// Whether most numbers of the training table had decimal commas.
   bool prefers_decimal_comma = false;
   /// The strptime(3) format of a model's input dates, if it differs from training. Not stored.
   std::string date_format{};
@@ -58,6 +59,7 @@ struct ReadOptions {
   /// The keys that a model reads from a record, and whether each may be absent. A record is a bad
   /// row if it lacks a key that may not, or lacks one and has an unknown key, which may be a typo.
   std::map<std::string, bool> record_keys{};
+  std::stop_token stop{};  ///< Makes the readers throw Error(kCancelled).
 
   /// Returns whether the rows are to be predicted, so that no row may affect how another is read.
   [[nodiscard]] bool has_independent_rows() const { return on_bad_rows == OnBadRows::kKeep; }

@@ -7,6 +7,7 @@
 #include "base/formats/text.h"
 #include "table/plain_number.h"
 #include "table/text_input.h"
+#include "table/unicode.h"
 
 namespace gradmill::table {
 namespace {
@@ -17,18 +18,12 @@ Cell style_of(Notation notation) {
   return notation.code() == Notation().code() ? Cell() : Cell::of_number(notation.code());
 }
 
-Notation notation_of(Cell style) {
-  const auto code = style.is_number() ? static_cast<unsigned>(style.number()) : Notation().code();
-  return {static_cast<std::uint8_t>(code),
-          static_cast<std::uint8_t>(code >> 8U),
-          static_cast<std::uint8_t>(code >> 16U)};
-}
+constexpr Notation kExactNotation = {.symbols = Notation::kExact};
 
 /// Returns a notation in which `value` is written as `field`, preferably `current`.
-std::optional<Notation> find_notation(double value,
-                                      const std::string& field,
-                                      char decimal,
-                                      Notation current) {
+std::optional<Notation> find_notation(double value, const std::string& field, Notation current) {
+  const std::size_t separator = field.find_first_of(".,");
+  const char decimal = separator == std::string::npos ? current.decimal() : field[separator];
   const char* const end = field.data() + field.size();
   NumberLayout layout;
   const PlainNumber number = read_plain_number(
@@ -47,6 +42,12 @@ std::optional<Notation> find_notation(double value,
                                                               : std::nullopt;
 }
 
+/// Returns whether parse_cell() gives a string exactly the text `field`.
+bool is_verbatim(std::string_view field) {
+  return field.size() == formats::trimmed(field).size() &&
+         (is_ascii(field) || normalized_text(field) == field);
+}
+
 }  // namespace
 
 void Spellings::Runs::add(std::size_t row, Cell style) {
@@ -60,12 +61,26 @@ void Spellings::Runs::add(std::size_t row, Cell style) {
   last_style = style;
 }
 
-void Spellings::record(std::size_t row, Cell cell, std::string_view field, char decimal) {
+std::size_t Spellings::Runs::first_start() const {
+  return earlier.size() > 0 ? static_cast<std::size_t>(earlier[0].number()) : last_start;
+}
+
+Notation Spellings::notation_of(Cell style) {
+  const auto code = style.is_number() ? static_cast<unsigned>(style.number()) : Notation().code();
+  return {static_cast<std::uint8_t>(code),
+          static_cast<std::uint8_t>(code >> 8U),
+          static_cast<std::uint8_t>(code >> 16U)};
+}
+
+void Spellings::record(std::size_t row, Cell cell, std::string_view field, bool is_exact) {
   std::optional<Notation> notation;
   if (cell.is_number()) {
-    notation = find_notation(cell.number(), std::string(field), decimal, last_notation_);
+    notation = find_notation(cell.number(), std::string(field), last_notation_);
     last_notation_ = notation.value_or(last_notation_);
-  } else if (field.size() == (cell.is_text() ? formats::trimmed(field).size() : 0)) {
+    if (notation && is_exact) {
+      notation->symbols |= Notation::kExact;
+    }
+  } else if (cell.is_text() ? is_verbatim(field) : field.empty()) {
     notation.emplace();
   }
   runs_[kind_of(cell)].add(row,
@@ -73,9 +88,9 @@ void Spellings::record(std::size_t row, Cell cell, std::string_view field, char 
                                     : Cell::of_text(literals_.intern(to_utf8(std::string(field)))));
 }
 
-void Spellings::reset(std::size_t row) {
+void Spellings::record_exact(std::size_t row) {
   for (Runs& runs : runs_) {
-    runs.add(row, Cell());
+    runs.add(row, &runs == runs_.data() ? style_of(kExactNotation) : Cell());
   }
 }
 
@@ -94,9 +109,11 @@ void Spellings::restore(std::size_t row, Cell cell, Cell style, const TextPool& 
 
 void Spellings::append(const Spellings& other,
                        const std::function<std::size_t(std::size_t)>& new_row) {
-  reset(new_row(0));
   for (std::size_t kind = 0; kind < runs_.size(); ++kind) {
     const Runs& from = other.runs_[kind];
+    if (from.first_start() > 0) {
+      runs_[kind].add(new_row(0), Cell());
+    }
     for (std::size_t n = 0; n < from.earlier.size(); n += 2) {
       runs_[kind].add(new_row(static_cast<std::size_t>(from.earlier[n].number())),
                       imported(from.earlier[n + 1], other));
@@ -144,14 +161,27 @@ std::optional<Notation> Spellings::current_notation() const {
   return last.is_text() ? std::nullopt : std::optional(notation_of(last));
 }
 
-bool Spellings::empty() const {
-  return std::ranges::all_of(runs_, [](const Runs& runs) {
-    return runs.earlier.size() == 0 && runs.last_style.is_missing();
-  });
+bool Spellings::has_notation(const std::function<bool(Notation)>& matches) const {
+  const Runs& runs = runs_.front();
+  const auto is_match = [&](Cell style) { return !style.is_text() && matches(notation_of(style)); };
+  for (std::size_t n = 1; n < runs.earlier.size(); n += 2) {
+    if (is_match(runs.earlier[n])) {
+      return true;
+    }
+  }
+  return is_match(runs.last_style) || (runs.first_start() > 0 && is_match(Cell()));
+}
+
+bool Spellings::is_uniform() const {
+  return literals_.size() == 0 && std::ranges::all_of(runs_, [](const Runs& runs) {
+           return runs.earlier.size() == 0 && runs.last_start == 0;
+         });
 }
 
 bool Spellings::has_plain_numbers() const {
-  return runs_.front().earlier.size() == 0 && runs_.front().last_style.is_missing();
+  const Runs& runs = runs_.front();
+  return runs.earlier.size() == 0 &&
+         (runs.last_style.is_missing() || runs.last_style == style_of(kExactNotation));
 }
 
 bool Spellings::has_one_notation(const Cells& cells) const {

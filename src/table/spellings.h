@@ -25,10 +25,10 @@ namespace gradmill::table {
 /// record continues the current run. Concurrent reads are safe; writes need exclusive access.
 class Spellings {
  public:
-  /// Records that `cell` in `row` was written as `field`, with the decimal separator `decimal`.
-  void record(std::size_t row, Cell cell, std::string_view field, char decimal = '.');
-  /// Records that the cells from `row` on have no text of their own, as in a binary format.
-  void reset(std::size_t row);
+  /// Records that `cell` in `row` was written as `field`. See Notation::kExact for `is_exact`.
+  void record(std::size_t row, Cell cell, std::string_view field, bool is_exact = false);
+  /// Records that the cells from `row` on are exact and have no text, as in a binary format.
+  void record_exact(std::size_t row);
   /// Records that `cell` in `row` has the same style as in `other`.
   void copy(std::size_t row, Cell cell, const Spellings& other);
   /// Records that `cell` in `row` has a style() of the spellings whose literals() are `texts`.
@@ -46,9 +46,13 @@ class Spellings {
   [[nodiscard]] std::optional<Notation> current_notation() const;
   /// Returns the texts that no notation describes, such as 12% or NA. Some may be unused.
   [[nodiscard]] const TextPool& literals() const { return literals_; }
-  /// Returns whether all cells have the default style.
-  [[nodiscard]] bool empty() const;
-  /// Returns whether all numbers have the default notation.
+  /// Returns the notation that a style() stands for, unless that is a literal.
+  [[nodiscard]] static Notation notation_of(Cell style);
+  /// Returns whether a notation that may apply to some number `matches`.
+  [[nodiscard]] bool has_notation(const std::function<bool(Notation)>& matches) const;
+  /// Returns whether no style depends on the row.
+  [[nodiscard]] bool is_uniform() const;
+  /// Returns whether all numbers have their shortest digits and a decimal point.
   [[nodiscard]] bool has_plain_numbers() const;
   /// Returns whether one notation gives the text of all numbers in `cells`, apart from literals().
   /// Only reads the rows that were recorded with another notation.
@@ -66,6 +70,8 @@ class Spellings {
     Cell last_style;
 
     void add(std::size_t row, Cell style);
+    /// Returns the row before which cells have the default style.
+    [[nodiscard]] std::size_t first_start() const;
   };
 
   [[nodiscard]] Cell imported(Cell style, const Spellings& other);

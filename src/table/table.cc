@@ -24,9 +24,9 @@ std::string Column::row_name(std::size_t row) const {
   return origins != nullptr ? origins->describe(row) : fmt::format("row {}", row + 1);
 }
 
-Cell Column::parse(std::size_t row, std::string_view field, char decimal) {
-  const Cell cell = parse_cell(field, decimal, texts);
-  spellings.record(row, cell, field, decimal);
+Cell Column::parse(std::size_t row, std::string_view field, bool is_exact) {
+  const Cell cell = parse_cell(field, texts);
+  spellings.record(row, cell, field, is_exact);
   return cell;
 }
 
@@ -68,6 +68,7 @@ void Column::restore_text() {
 Column Column::part(std::span<const std::uint32_t> rows) const {
   Column part;
   part.name = name;
+  part.date_format = date_format;
   std::vector<Cell> chosen(rows.size());
   for (std::size_t n = 0; n < rows.size(); ++n) {
     const Cell cell = cells[rows[n]];
@@ -80,7 +81,8 @@ Column Column::part(std::span<const std::uint32_t> rows) const {
 ReadOptions options_like(const Table& table, ReadOptions given) {
   given.explicit_options.clear();  // The further rows may have another file format.
   given.format = given.format.with_defaults(table.format);
-  given.format.date_format.clear();  // Each column gets the format that training found.
+  given.format.date_format.clear();  // Each column gets the notation that training found.
+  given.format.decimal.reset();
   given.expected.clear();
   for (const Column& column : table.columns) {
     given.expected.push_back(column.name);
@@ -92,10 +94,15 @@ Table select_rows(const Table& table, std::span<const std::uint32_t> rows) {
   Table selected = {.columns = {},
                     .has_header = table.has_header,
                     .file_ends = {rows.size()},
-                    .format = table.format};
+                    .format = table.format,
+                    .delimiter = table.delimiter};
   for (const Column& column : table.columns) {
     Spellings& spellings = selected.columns.emplace_back(column.part(rows)).spellings;
-    for (std::size_t n = 0; n < rows.size() && !column.spellings.empty(); ++n) {
+    if (column.spellings.is_uniform()) {
+      spellings = column.spellings;
+      continue;
+    }
+    for (std::size_t n = 0; n < rows.size(); ++n) {
       const Cell cell = column.cells[rows[n]];
       spellings.restore(
           n, cell, column.spellings.style(rows[n], cell), column.spellings.literals());

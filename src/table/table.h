@@ -34,6 +34,8 @@ struct Column {
   std::string arrow_type{};
   /// Set if the column is a part of a larger one; see set_origins().
   std::shared_ptr<const RowOrigins> origins{};
+  /// Set once the column is known to hold dates, so that rows are hashed by their times.
+  std::string date_format{};
 
   /// Names a row for a message, as in "row 6" or "line 7 of a.csv".
   [[nodiscard]] std::string row_name(std::size_t row) const;
@@ -44,7 +46,8 @@ struct Column {
     return spellings.text(row, cells[row], texts);
   }
   /// Parses the field of `row` with parse_cell() and keeps its text. The caller appends the cell.
-  [[nodiscard]] Cell parse(std::size_t row, std::string_view field, char decimal = '.');
+  /// `is_exact` says that the format stores the field as a number; see Notation::kExact.
+  [[nodiscard]] Cell parse(std::size_t row, std::string_view field, bool is_exact = false);
   /// Replaces each cell with `meaning(cell, row)`, without changing original_text(). A new string
   /// must be the trimmed original text.
   void reinterpret(const std::function<Cell(Cell, std::size_t)>& meaning);
@@ -63,6 +66,8 @@ struct BadRow {
 };
 
 struct Table {
+  static constexpr char kSeveralDelimiters = '\n';
+
   std::vector<Column> columns;
   bool has_header = false;  ///< Whether the input had a header. If not, names are "1", "2", ...
   /// For each input file, the index one past its last row in this table.
@@ -73,8 +78,12 @@ struct Table {
   std::vector<std::uint32_t> tracked_rows = {};
   /// Whether date columns hold seconds instead of text, as in the output of Encoder::decode().
   bool has_dates_as_seconds = false;
-  /// The format that was requested when reading, and whether decimal commas were found.
+  /// The format that was requested when reading. infer_schema() adds the decimal separator it
+  /// finds.
   TextFormat format = {};
+  /// That of its text files, which hints at their decimal separator. It is 0 for other formats, and
+  /// kSeveralDelimiters if the files differ.
+  char delimiter = 0;
   std::vector<BadRow> bad_rows = {};  ///< In ascending order. See OnBadRows::kKeep.
   /// The number of skipped rows that `notes` report, by their code.
   std::map<std::string, std::uint64_t> skipped_rows = {};

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <bit>
 #include <cerrno>
 #include <cstddef>
 #include <sstream>
@@ -16,6 +17,7 @@
 #include "base/number.h"
 #include "base/plain_text.h"
 #include "table/cell_text.h"
+#include "table/unicode.h"
 
 namespace gradmill::table {
 namespace {
@@ -98,17 +100,29 @@ bool is_arff(std::string_view start) {
 
 constexpr std::string_view kUtf8Mark = "\xEF\xBB\xBF";
 
-/// Returns the iconv name of the encoding if it is UTF-16, and otherwise "". UTF-16 without a
-/// byte-order mark is recognised by the alternating NUL bytes of ASCII characters.
-std::string detect_utf16(std::string_view start) {
-  const auto alternates = [&](std::size_t text, std::size_t zero) {
-    return start.size() >= 4 && start[zero] == '\0' && start[zero + 2] == '\0' &&
-           start[text] >= '\t' && start[text + 2] >= '\t';
-  };
+/// Returns the encoding that a byte-order mark names, or else `given`.
+std::string encoding_of(std::string_view start, const std::string& given) {
+  using namespace std::string_view_literals;
+  if (start.starts_with("\xFF\xFE\0\0"sv) || start.starts_with("\0\0\xFE\xFF"sv)) {
+    return "UTF-32";
+  }
   if (start.starts_with("\xFF\xFE") || start.starts_with("\xFE\xFF")) {
     return "UTF-16";
   }
-  return alternates(0, 1) ? "UTF-16LE" : alternates(1, 0) ? "UTF-16BE" : "";
+  const std::string name = to_lower_ascii(given);
+  return start.starts_with(kUtf8Mark) || name.empty() || name == "utf-8" || name == "utf8" ? "UTF-8"
+                                                                                           : given;
+}
+
+/// Returns the number of bytes at the end of `text` that start a UTF-8 character without ending it.
+std::size_t incomplete_character(std::string_view text) {
+  for (std::size_t bytes = 1; bytes <= std::min<std::size_t>(3, text.size()); ++bytes) {
+    const int length = std::countl_one(static_cast<unsigned char>(text[text.size() - bytes]));
+    if (length != 1) {
+      return std::cmp_greater(length, bytes) ? bytes : 0;
+    }
+  }
+  return 0;
 }
 
 }  // namespace
@@ -156,69 +170,67 @@ class Converter {
   iconv_t handle_;
 };
 
-class TextInput::Decoder {
- public:
-  explicit Decoder(std::string encoding)
-      : encoding_(std::move(encoding)), converter_(encoding_.c_str()) {
-    if (!converter_.is_ok()) {
-      throw invalid_option(
-          "encoding",
-          "'" + encoding_ +
-              "' is unknown; use a name that iconv -l lists, such as utf-8 or latin1");
-    }
-  }
-
-  /// Converts the next chunk of `file` and appends it to `text`. Throws if it is invalid.
-  void convert(const std::string& bytes, std::string& text, const std::string& file) {
-    rest_ += bytes;
-    if (!converter_.convert(rest_, text)) {
-      throw invalid_input(
-          Diagnostic{.code = "invalid_encoding",
-                     .message = fmt::format("{}: is not valid {} text", file, encoding_),
-                     .remedy = {.option = "encoding", .advice = "name its encoding with {}"}});
-    }
-  }
-
- private:
-  std::string encoding_;
-  Converter converter_;
-  std::string rest_;  // An incomplete character from the end of the previous chunk.
-};
-
-TextInput::TextInput(ByteInput& bytes, const std::string& encoding) : bytes_(bytes) {
-  std::string start;
-  bytes_.read(start);
+void reject_other_formats(const ByteInput& bytes) {
+  const std::string_view start = bytes.start();
   if (is_arff(start)) {
-    throw invalid_input(bytes_.name() + ": is a Weka ARFF file; " + kSaveAsCsv);
+    throw invalid_input(bytes.name() + ": is a Weka ARFF file; " + kSaveAsCsv);
   }
   if (is_libsvm(start)) {
-    throw invalid_input(bytes_.name() + ": is a libsvm (svmlight) file; " + kSaveAsCsv);
+    throw invalid_input(bytes.name() + ": is a libsvm (svmlight) file; " + kSaveAsCsv);
   }
   for (const UnsupportedFormat& format : kUnsupportedFormats) {
     if (start.starts_with(format.start)) {
-      throw invalid_input(fmt::format("{}: is {}; {}", bytes_.name(), format.what, format.advice));
+      throw invalid_input(fmt::format("{}: is {}; {}", bytes.name(), format.what, format.advice));
     }
   }
-  const std::string source = encoding.empty() ? detect_utf16(start) : encoding;
-  if (source.empty() || start.starts_with(kUtf8Mark)) {
-    first_ = std::move(start);
-  } else {
-    decoder_ = std::make_unique<Decoder>(source);
-    decoder_->convert(start, first_, bytes_.name());
+}
+
+TextInput::TextInput(ByteInput& bytes, const ReadOptions& options)
+    : bytes_(bytes), encoding_(encoding_of(bytes.start(), options.format.encoding)) {
+  if (encoding_ != "UTF-8") {
+    converter_ = std::make_unique<Converter>(encoding_.c_str());
+    if (!converter_->is_ok()) {
+      throw invalid_option(
+          "encoding",
+          "'" + encoding_ +
+              "' is unknown; use a name that iconv -l lists, such as utf-8 or cp1252");
+    }
+    doubts_encoding_ = options.has_independent_rows() &&
+                       !std::ranges::contains(options.explicit_options, "encoding") &&
+                       !to_lower_ascii(encoding_).starts_with("utf");
   }
+  const bool has_binary_start = converter_ == nullptr && is_binary(bytes.start());
+  decode_chunk(first_);
   if (first_.starts_with(kUtf8Mark)) {
     first_.erase(0, kUtf8Mark.size());
   }
-  if (is_binary(first_)) {
-    throw invalid_input(bytes_.name() + ": is a binary file; " + kSaveAsCsv);
+  if (has_binary_start || is_binary(first_)) {
+    throw invalid_input(
+        Diagnostic{.code = "invalid_encoding",
+                   .message = fmt::format("{}: line 1 is not {} text; if it is a binary file, {}",
+                                          bytes_.name(),
+                                          encoding_,
+                                          kSaveAsCsv),
+                   .remedy = {"encoding", "utf-16le", "or name its encoding, as in {}"}});
   }
 }
 
 TextInput::~TextInput() = default;
 
-bool TextInput::read(std::string& text) {
+bool TextInput::read(std::string& text, std::uint64_t line) {
   const std::size_t before = text.size();
-  if (read_chunk(text)) {
+  const bool has_more = !first_.empty() || (!is_invalid_ && decode_chunk(text));
+  text += std::exchange(first_, {});
+  if (is_invalid_) {
+    throw invalid_input(Diagnostic{
+        .code = "invalid_encoding",
+        .message = fmt::format("{}: line {} is not valid {}; save the file as UTF-8",
+                               bytes_.name(),
+                               line + count_line_endings(text),
+                               encoding_),
+        .remedy = {"encoding", converts() ? "utf-8" : "cp1252", "or name its encoding, as in {}"}});
+  }
+  if (has_more) {
     last_ = text.size() > before ? text.back() : last_;
     return true;
   }
@@ -229,27 +241,44 @@ bool TextInput::read(std::string& text) {
   return true;
 }
 
-bool TextInput::read_chunk(std::string& text) {
-  if (!first_.empty()) {
-    text += std::exchange(first_, {});
-    return true;
+bool TextInput::decode_chunk(std::string& text) {
+  if (converter_ != nullptr) {
+    const bool has_more = bytes_.read(rest_);
+    if (doubts_encoding_ && !is_ascii(rest_)) {
+      doubts_encoding_ = false;
+      // Most encodings would decode UTF-8 without an error, and garble it.
+      if (is_utf8(std::string_view(rest_).substr(0, rest_.size() - incomplete_character(rest_)))) {
+        throw invalid_input(Diagnostic{
+            .code = "invalid_encoding",
+            .message = fmt::format("{}: could be UTF-8, or {} like the model's training data",
+                                   bytes_.name(),
+                                   encoding_),
+            .remedy = {"encoding", "utf-8", "name its encoding, as in {}"}});
+      }
+    }
+    is_invalid_ = !converter_->convert(rest_, text) || (!has_more && !rest_.empty());
+    return has_more;
   }
-  if (decoder_ == nullptr) {
-    return bytes_.read(text);
+  const std::size_t before = text.size();
+  text += std::exchange(rest_, {});
+  const bool has_more = bytes_.read(text);
+  if (std::string_view chunk = std::string_view(text).substr(before); !is_ascii(chunk)) {
+    rest_ = chunk.substr(chunk.size() - (has_more ? incomplete_character(chunk) : 0));
+    chunk.remove_suffix(rest_.size());
+    const std::size_t valid = utf8_prefix(chunk);
+    is_invalid_ = valid < chunk.size();
+    text.resize(before + valid);
   }
-  std::string bytes;
-  const bool is_ok = bytes_.read(bytes);
-  decoder_->convert(bytes, text, bytes_.name());
-  return is_ok;
+  return has_more;
 }
 
-std::string to_utf8(std::string text) {
-  if (is_utf8(text)) {
-    return text;
+std::string to_utf8(std::string text) { return is_utf8(text) ? std::move(text) : plain_line(text); }
+
+void replace_encoding_remedy(const Error& error, std::string_view advice) {
+  if (const Diagnostic& cause = error.diagnostic(); cause.code == "invalid_encoding") {
+    throw invalid_input(
+        Diagnostic{.code = cause.code, .message = cause.message + std::string(advice)});
   }
-  static const thread_local Converter windows("WINDOWS-1252");
-  std::string converted;
-  return windows.convert(text, converted) ? converted : plain_line(text);
 }
 
 std::string utf32_to_utf8(std::string text, bool is_big_endian) {

@@ -310,28 +310,20 @@ TEST_F(Partitions, OfACraftedParquetFooterAreBounded) {
               HasSubstr("too many row groups"));
 }
 
-TEST_F(Partitions, AgreeOnPointsAmongDecimalCommasOrFail) {
+TEST_F(Partitions, AgreeOnPointsAmongDecimalCommas) {
   const auto with_two_places = [&](const std::function<bool(int)>& has_two) {
     return csv("x;z;v;y", [&](int n) {
       return fmt::format(
           "{0},5;{0},25;{1:.{2}f};{3}", n % 97, 2 + std::sin(n), has_two(n) ? 2 : 3, n % 2);
     });
   };
-  const std::string late = with_two_places([](int n) { return n > 5000; });
-  EXPECT_THAT(error({late}), HasSubstr("in column 'v', some rows imply"));
-  EXPECT_THAT(error({with_two_places([](int n) { return n < 600; })}), HasSubstr("in column 'v'"));
-  EXPECT_EQ(error({late}, {{"ignore", "v"}}), "");
-  EXPECT_EQ(error({late}, {{"decimal", "."}}), "");
-  EXPECT_EQ(error({with_two_places([](int n) { return n % 5 == 0; })}), "");
-  EXPECT_EQ(error({with_two_places([](int) { return false; })}), "");
-}
-
-TEST(RowKeys, IgnoreThePrecisionOfTimestamps) {
-  const table::Table rows =
-      table::table_of("t,y\n2020-01-10,1\n2020-01-10 00:00:00.000,2\n2020-01-10 00:00:00.001,3\n");
-  const auto keys = HashRule{.group = "t"}.keys(rows, model::rows_from(0, 3));
-  EXPECT_EQ(keys[0], keys[1]);
-  EXPECT_NE(keys[0], keys[2]);
+  const auto maximum = [&](const std::function<bool(int)>& has_two) {
+    return create({with_two_places(has_two)}).schema.columns[2].maximum;
+  };
+  EXPECT_EQ(maximum([](int n) { return n > 5000; }), "3");
+  EXPECT_EQ(maximum([](int n) { return n < 600; }), "3");
+  EXPECT_EQ(maximum([](int n) { return n % 5 == 0; }), "3");
+  EXPECT_EQ(maximum([](int) { return false; }), "3000");
 }
 
 TEST_F(Partitions, CountAllLeakedRows) {
@@ -435,7 +427,7 @@ TEST_F(Partitions, FindTheOneRowThatChangesTheMeaningOfAColumn) {
   const auto time = [](int n) {
     return fmt::format("2021-03-{:02}T10:{:02}:00", 1 + n % 28, n % 59);
   };
-  EXPECT_THAT(codes(with_odd_row(time, "2021-03-04T10:00:00+02:00")), Contains("invalid_values"));
+  EXPECT_THAT(codes(with_odd_row(time, "2021-03-04T25:00:00")), Contains("invalid_values"));
   const auto mass = [](int n) { return fmt::format("{} kg", 1 + n % 99); };
   EXPECT_THAT(codes(with_odd_row(mass, "90 lb")), Contains("mixed_units"));
   EXPECT_THAT(codes(with_odd_row(mass, "1000000000 kg"), {{"sample_weight", "v"}}),

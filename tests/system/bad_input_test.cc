@@ -284,7 +284,7 @@ TEST(BadInput, DataDirectories) {
   refused({{"train_1.txt", "1,2,0\n"}, {"validate_1.txt", "1,2,3,0\n"}},
           "validate_1.txt: has 4 columns");
   refused({{"train_1.txt", "1,2,0\n"}, {"validate_1.txt", "1,2,0\n1,x,0\n"}},
-          "column '2' has 'x' in row 2");
+          "row 2: column '2' has 'x'");
 }
 
 TEST(BadInput, DataIsNotARegularFile) {

@@ -267,7 +267,7 @@ TEST(Limits, AddressSpaceIsReleased) {
   EXPECT_EQ(hash_of(cluster.train(short_job())), right);
 }
 
-TEST(Limits, PredictionsThatDoNotFitInMemoryLeaveTheirFileAsItWas) {
+TEST(Limits, PredictionsNeedNotFitInMemory) {
   const ScratchDirectory data;
   std::string train = "x,label\n";
   for (int row = 0; row < 100; ++row) {
@@ -294,9 +294,8 @@ TEST(Limits, PredictionsThatDoNotFitInMemoryLeaveTheirFileAsItWas) {
        {with({"predict", "wordy", file}, to), with({"job", "output", "j"}, to)}) {
     data.write("out.csv", "old");
     Process client(limited("ulimit -v 200000", command("client", words)));
-    EXPECT_EQ(client.wait(seconds(60)), 1) << words.front();
-    EXPECT_THAT(client.err(), testing::HasSubstr("out of memory; give the process more"));
-    EXPECT_EQ(bytes_in(data.path("out.csv")).substr(0, 10), "old");
+    EXPECT_EQ(client.wait(seconds(60)), 0) << client.err();
+    EXPECT_EQ(std::ranges::count(bytes_in(data.path("out.csv")), '\n'), 500'001);
   }
 }
 

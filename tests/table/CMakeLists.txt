@@ -1,7 +1,7 @@
 gradmill_library_test(
   SOURCES adversarial_input_test.cc cells_test.cc dialect_test.cc encoder_test.cc large_table_test.cc
-          read_options_test.cc read_table_test.cc schema_test.cc spellings_test.cc table_codec_test.cc
-          table_files_test.cc zip_archive_test.cc)
+          read_options_test.cc read_table_test.cc schema_test.cc separator_choice_test.cc spellings_test.cc
+          table_codec_test.cc table_files_test.cc zip_archive_test.cc)
 
 add_executable(print_table print_table.cc)
 target_link_libraries(print_table PRIVATE gradmill_table gradmill_warnings)

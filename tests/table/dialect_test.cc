@@ -3,41 +3,25 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "table/read/source/decimal_separator.h"
-
 namespace gradmill::table {
 namespace {
 
 using testing::ElementsAre;
 
-/// Returns the detected field delimiter and decimal separator.
-std::pair<char, char> separators_of(std::string_view text) {
-  const char delimiter = detect_dialect(text).delimiter;
-  return {delimiter,
-          detect_decimal_separator(sample_rows(text, {delimiter}), delimiter, {})
-              .separator.value_or('.')};
-}
+char delimiter_of(std::string_view text) { return detect_dialect(text).delimiter; }
 
 TEST(Dialect, PicksTheDelimiterThatGivesEqualRowWidths) {
-  EXPECT_EQ(separators_of("a,b c;d\n1,2\n"), std::pair(',', '.'));
-  EXPECT_EQ(separators_of("a;b\n1;2\n"), std::pair(';', '.'));
-  EXPECT_EQ(separators_of("a b\tc,d\n1 2\t3\n"), std::pair('\t', '.'));
-  EXPECT_EQ(separators_of("a|b\n1|2\n"), std::pair('|', '.'));
-  EXPECT_EQ(separators_of("  1.5   2\n 11.5  3\n"), std::pair(' ', '.'));
-  EXPECT_EQ(separators_of("text\nwe love you\nso very bad\n"), std::pair(',', '.'));
-}
-
-TEST(Dialect, DetectsTheDecimalSeparator) {
-  EXPECT_EQ(separators_of("3,56;2388,0;1\n-0,1;1,2;0\n"), std::pair(';', ','));
-  EXPECT_EQ(separators_of("3.56;2,388.0;1\n"), std::pair(';', '.'));
-  EXPECT_EQ(separators_of("1.234,5;1\n"), std::pair(';', ','));
-  EXPECT_EQ(separators_of("\"0,5\",1\n\"12,25\",2\n"), std::pair(',', ','));
-  EXPECT_EQ(separators_of("\"1,234\",1.5\n"), std::pair(',', '.'));
+  EXPECT_EQ(delimiter_of("a,b c;d\n1,2\n"), ',');
+  EXPECT_EQ(delimiter_of("a;b\n1;2\n"), ';');
+  EXPECT_EQ(delimiter_of("a b\tc,d\n1 2\t3\n"), '\t');
+  EXPECT_EQ(delimiter_of("a|b\n1|2\n"), '|');
+  EXPECT_EQ(delimiter_of("  1.5   2\n 11.5  3\n"), ' ');
+  EXPECT_EQ(delimiter_of("text\nwe love you\nso very bad\n"), ',');
 }
 
 TEST(Dialect, IgnoresDelimitersInsideQuotes) {
-  EXPECT_EQ(separators_of("\"a;b\",1\n\"c;d\",2\n"), std::pair(',', '.'));
-  EXPECT_EQ(separators_of("\"Smith, J\";1\n\"Jones\";2\n"), std::pair(';', '.'));
+  EXPECT_EQ(delimiter_of("\"a;b\",1\n\"c;d\",2\n"), ',');
+  EXPECT_EQ(delimiter_of("\"Smith, J\";1\n\"Jones\";2\n"), ';');
 }
 
 TEST(Fields, FollowRfc4180) {

@@ -175,7 +175,7 @@ TEST(Encoder, SentinelDoesNotDominateTheScaleOfASparseColumn) {
 }
 
 TEST(Encoder, TreatsRareInvalidDatesAsMissing) {
-  for (const std::string odd : {"0000-00-00", "unknown", "01/03/2024 10:00", "45123"}) {
+  for (const std::string odd : {"0000-00-00", "unknown", "01/03/2024 25:00", "45123"}) {
     std::string text = "day,y\n" + odd + ",a\n13/01/2024,a\n";
     for (int n = 0; n < 144; ++n) {  // Only 13/01/2024 shows that the day comes first.
       text += std::to_string(1 + n % 12) + '/' + std::to_string(1 + n / 12) + "/2024,b\n";
@@ -192,7 +192,7 @@ TEST(Encoder, TreatsRareInvalidDatesAsMissing) {
     const std::vector<float> features = encoder.encode(table, all_rows(table));
     EXPECT_EQ(features[1], 1) << "the missing-value indicator";
     EXPECT_EQ(features[encoder.features() + 1], 0);
-    const Table others = table_of("day,y\nopen,a\n13.01.2024,a\n2024-01-13,a\n");
+    const Table others = table_of("day,y\nopen,a\n01/13/2024,a\n2024-01-13,a\n");
     EXPECT_EQ(encoder.encode(others, std::vector{2U}), encoder.encode(table, std::vector{1U}));
     EXPECT_EQ(encoder.encode(others, std::vector{0U})[1], 1);
     EXPECT_THAT(formats::error_of([&] { return encoder.encode(others, std::vector{1U}); }),

@@ -28,9 +28,9 @@ OPTIONS = {
 }
 
 
-def read(path):
+def read(path, encoding=""):
     """Returns a dict of columns by name, or the error message if the file is rejected."""
-    done = subprocess.run([PROGRAM, path], capture_output=True, check=False)
+    done = subprocess.run([PROGRAM, path, encoding], capture_output=True, check=False)
     assert done.returncode in (0, 2), done.stderr
     if done.returncode == 2:
         return done.stderr.decode()
@@ -60,7 +60,7 @@ class Texts(unittest.TestCase):
                 if file.name == "r_table.txt":
                     table = table.reset_index(names="row")
                 table = table.rename(columns={"Unnamed: 0": "row"})
-                self.assertEqual(read(file), {name: cells_of(table[name]) for name in table})
+                self.assertEqual(read(file, "cp1252" if "german" in file.name else ""), {name: cells_of(table[name]) for name in table})
 
 
 class Arrays(unittest.TestCase):

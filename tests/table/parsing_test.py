@@ -83,8 +83,9 @@ class Parsing(unittest.TestCase):
     def test_spellings_are_understood_or_reported(self):
         text = table("weight,stamp,y\n",
                      lambda n: f"{n % 17}.5 kg,{20220901 + n % 29}T000000,{['yes', 'Yes', 'NA'][n % 3]}")
-        report = self.describe(text)
-        for expected in ["numbers with the unit 'kg'", r"stamp +date", "'Yes' and 'yes'", "--na-values ''"]:
+        self.assertIn("--na-values ''", self.describe(text, code=2))
+        report = self.describe(text, "--na-values", "NA")
+        for expected in ["numbers with the unit 'kg'", r"stamp +date", "'Yes' and 'yes'"]:
             self.assertRegex(report, expected)
         self.assertIn("3 classes", self.describe(text, "--na-values", ""))
 

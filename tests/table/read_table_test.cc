@@ -300,10 +300,6 @@ TEST(ReadTable, TreatsNonFiniteNumbersAsMissing) {
               ElementsAre("", "", "", "", "1"));
 }
 
-TEST(ReadTable, DecodesWindows1252) {
-  EXPECT_THAT(column_strings(table_of("kind,n\ncaf\xE9,1\n"), 0), ElementsAre("caf\u00E9"));
-}
-
 TEST(ReadTable, JoinsFilesByColumnName) {
   const TableFile first("a,b\n1,2\n");
   const TableFile second("b,a\n4,3\n");
@@ -548,70 +544,6 @@ TEST(ReadTable, DetectsTheDecimalSeparatorAfterLeadingMissingValues) {
   EXPECT_EQ(column_strings(table_of(text + "7\t2,5\n7\t1,234\n"), 1).back(), "1.234");
 }
 
-TEST(ReadTable, OneTypoDoesNotTurnDecimalsIntoThousands) {
-  for (const auto& [row, odd] : {std::pair("4.217,ok\n", "4.217,\"1,2\"\n"),
-                                 std::pair("4.217,ok\n", "4.217,1.250.000\n"),
-                                 std::pair("4.217,ok\n", "\"4,2\",ok\n"),
-                                 std::pair("4.217;ok\n", "4.217;1,2\n")}) {
-    for (const int place : {3, 900}) {
-      std::string text;
-      for (int n = 0; n < 1000; ++n) {
-        text += n == place ? odd : row;
-      }
-      EXPECT_EQ(column_strings(table_of(text), 0).back(), "4.217") << odd << place;
-    }
-  }
-}
-
-TEST(ReadTable, OneTypoDoesNotTurnThousandsIntoDecimals) {
-  for (const auto& [row, odd, last] : {std::tuple("\"86,116\",ok\n", "\"45,00\",ok\n", "86116"),
-                                       std::tuple("86,116\tok\n", "45,00\tok\n", "86116")}) {
-    for (const int place : {3, 900}) {
-      std::string text;
-      for (int n = 0; n < 1000; ++n) {
-        text += n == place ? odd : row;
-      }
-      EXPECT_EQ(column_strings(table_of(text), 0).back(), last) << odd << place;
-    }
-  }
-}
-
-std::string repeated(const std::string& row, std::size_t times) {
-  std::string text;
-  for (std::size_t n = 0; n < times; ++n) {
-    text += row;
-  }
-  return text;
-}
-
-TEST(ReadTable, TreatsALoneConflictingSeparatorAsATypo) {
-  for (const auto& [row, odd] : {std::pair("7.492\tok\n", "2,5\tok\n"),
-                                 std::pair("7.492|ok\n", "2,5|ok\n"),
-                                 std::pair("7.492;ok\n", "2,5;ok\n"),
-                                 std::pair("7,492;ok\n", "2.5;ok\n")}) {
-    for (const std::size_t before : {3U, 100'000U}) {
-      const std::string text = repeated(row, before) + odd + repeated(row, 100);
-      const auto words = column_strings(table_of(text), 0);
-      EXPECT_EQ(words.front(), "7.492") << odd << before;
-      EXPECT_EQ(words.back(), "7.492") << odd << before;
-    }
-  }
-}
-
-TEST(ReadTable, WarnsIfFewCellsDecideTheDecimalSeparator) {
-  for (const auto& [row, odd, value, note] :
-       {std::tuple("250.000;3\n", "310.000;3,5\n", "250000", "1.234 is read as 1234"),
-        std::tuple("7,492;3\n", "7,492;3.5\n", "7492", "1,234 is read as 1234")}) {
-    const Table table = table_of(repeated(row, 100) + odd);
-    EXPECT_EQ(column_strings(table, 0).front(), value) << odd;
-    EXPECT_THAT(lines_for(table.notes), ElementsAre(HasSubstr(note))) << odd;
-    EXPECT_THAT(lines_for(table_of(repeated(row, 100) + repeated(odd, 100)).notes),
-                testing::IsEmpty());
-  }
-  EXPECT_THAT(lines_for(table_of("1,234;1\n5,678;0\n").notes),
-              ElementsAre(HasSubstr("is read as 1.234")));
-}
-
 TEST(ReadTable, TreatsASingleLineOfValuesAsData) {
   const std::vector<std::string> wanted = {"a", "b"};
   for (const char* const text :
@@ -635,13 +567,6 @@ TEST(ReadTable, DetectionDoesNotMaskMalformedInput) {
   const TableFile other("b,c\n4,3\n");
   EXPECT_THAT(error_of([&] { return read_table(std::vector{first.path(), other.path()}); }),
               HasSubstr("has no column 'a'"));
-}
-
-TEST(ReadTable, WarnsIfOneRowDecidesTheDecimalSeparatorOfASmallFile) {
-  const std::string text = repeated("7.492\t1.234\t5.678\n", 9) + "2,5\t2,5\t2,5\n";
-  EXPECT_THAT(lines_for(table_of(text).notes), ElementsAre(HasSubstr("1.234 is read as 1234")));
-  EXPECT_THAT(lines_for(table_of(repeated("7.492\t1.234\t5.678\n", 9) + "2,5\t1\t1\n").notes),
-              ElementsAre(HasSubstr("use --decimal . if")));
 }
 
 }  // namespace

@@ -153,7 +153,7 @@ TEST(ColumnTyping, ToleratesTheNotationsOfSeveralWriters) {
   EXPECT_EQ(schema_of(repeating({"0", "1", "0.0", "1.0"}), {.label = "x"}).classes.size(), 2U);
   EXPECT_EQ(schema_of(repeating({"A1", "99E999"}), {.label = "x"}).classes.size(), 2U);
   EXPECT_EQ(typed({"1.5", "1.50", "2.5", "2.50", "3.5", "3.50"}), "number|1.5|1.5|2.5|2.5|3.5|3.5");
-  EXPECT_EQ(typed({"950 km", "1.000 km", "2.500 km"}), "number|950|1|2.5 !ambiguous_decimal");
+  EXPECT_ANY_THROW(typed({"950 km", "1.000 km", "2.500 km"}));
 }
 
 TEST(ColumnTyping, ReadsQuantities) {
@@ -167,36 +167,22 @@ TEST(ColumnTyping, ReadsQuantities) {
   EXPECT_EQ(typed({"5%", "6", "7%"}), "number|0.05|6|0.07 !mixed_units");
 }
 
-TEST(ColumnTyping, GivesThePointOneMeaningPerColumn) {
-  const Table table = parse_table(
-      "a;b;c\n2.125;2.125;2.125\n2.12;1.000,5;7\n3;2.12;1,5\n", "t", {.format = {.decimal = ','}});
-  EXPECT_EQ(column_strings(table, 0), (Texts{"2.125", "2.12", "3"}));
-  EXPECT_EQ(column_strings(table, 1), (Texts{"2125", "1000.5", "2.12"}));
-  EXPECT_TRUE(table.columns[1].cells[2].is_text());
-  EXPECT_EQ(column_strings(table, 2), (Texts{"2125", "7", "1.5"}));
-  EXPECT_EQ(table.notes.at(0).code, "ambiguous_decimal");
-}
-
 TEST(ColumnTyping, RejectsAnAmbiguousFieldOfARecord) {
   const Encoder plain = Encoder::plain(1, 1);
   const auto read = [&](const std::string& field) {
     TextPool texts;
-    return read_record_field(field, plain.columns()[0], plain.header(), texts).number();
+    return read_record_field(field, false, plain.columns()[0], plain.header(), texts).number();
   };
   EXPECT_EQ(read("1.250"), 1.25);
   EXPECT_ANY_THROW(read("1,250"));
 }
 
-TEST(ColumnTyping, ReportsAnAmbiguousDateOrder) {
+TEST(ColumnTyping, RefusesAnAmbiguousDateOrder) {
   const auto format_of = [](const Texts& values, const std::string& given = {}) {
-    Table table = repeating(values);
-    const Schema schema = infer_schema(table, {.date_format = given});
-    return schema.columns[0].date_format +
-           (std::ranges::count(schema.warnings, "ambiguous_dates", &Diagnostic::code) > 0 ? "?"
-                                                                                          : "");
+    return schema_of(repeating(values), {.date_format = given}).columns[0].date_format;
   };
-  EXPECT_EQ(format_of({"01/02/2020", "01/03/2020"}), "%d/%m/%Y?");
-  EXPECT_EQ(format_of({"02/01/2020", "03/01/2020"}), "%m/%d/%Y?");
+  EXPECT_ANY_THROW(format_of({"01/02/2020", "01/03/2020"}));
+  EXPECT_ANY_THROW(format_of({"02/01/2020", "03/01/2020"}));
   EXPECT_EQ(format_of({"02/01/2020", "13/01/2020"}), "%d/%m/%Y");
   EXPECT_EQ(format_of({"02/01/2020 10:30", "03/01/2020 11:00"}, "%d/%m/%Y"), "%d/%m/%Y %H:%M");
   EXPECT_EQ(format_of({"020120", "130120"}, "%d%m%y"), "%d%m%y");

@@ -275,8 +275,9 @@ class AsTheCommandLine(Case):
         self.train(label="price", metric="mae")
         self.assertEqual([list(self.ok("GET " + kind)[kind][0]["metric"]) for kind in ("jobs", "models")], [["mae"]] * 2)
         names, row = "no;weight;colour;picked;kind", '007;120,50;"a;""b";2024-05-17;äpfel'
+        self.refused(400, "charset=", "POST predictions?model=fruit", f"{names}\n{row}".encode("cp1252"), {"Content-Type": "text/csv"})
         for encoding in ("cp1252", "utf-16"):
-            answer = self.ok("POST predictions?model=fruit", f"{names}\n\n{row}".encode(encoding), {"Content-Type": "text/csv", "Accept": "text/csv"})
+            answer = self.ok("POST predictions?model=fruit", f"{names}\n\n{row}".encode(encoding), {"Content-Type": f"text/csv; charset={encoding}", "Accept": "text/csv"})
             self.assertRegex(answer.decode(), f"^\ufeff{names};predicted price\r\n{row};\\d,\\d{{7,}}\r\n$")
 
     def test_multi_label_predictions_from_free_text(self):

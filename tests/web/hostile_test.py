@@ -201,6 +201,15 @@ class BadInput(Case):
         self.client("gc")
         self.assertEqual(self.sql("SELECT digest FROM blobs"), [])
 
+    def test_parsing_stops_when_the_client_leaves(self):
+        self.start(nodes=0)
+        table = gzip.compress(b"a,b,y\n" + b'"x y",$1.5,z\n' * (500_000 if HAS_SANITIZER else 8_000_000), 1)
+        head = b"POST /api/v1/data?name=left.csv HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/octet-stream\r\n"
+        self.connect(head + b"Content-Length: %d\r\n\r\n" % len(table) + table).close()
+        self.upload(table, "stayed.csv")
+        self.upload(table, "later.csv")  # The first would have been stored by now.
+        self.assertEqual([file["name"] for file in self.ok("GET files")["files"]], ["later.csv", "stayed.csv"])
+
     def test_an_endless_upload_takes_no_memory(self):
         self.start("--max-table-bytes", "200000000", nodes=0)
         with self.memory_grows_below(20), self.assertRaises(ConnectionError):

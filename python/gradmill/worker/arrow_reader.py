@@ -4,8 +4,8 @@ The first chunk holds two string lists: the column names, and their types. A typ
 else the result of `arrow_types.type_text`. The values of a nested column are all missing.
 
 Each later chunk holds a row count and then every column: either 0 and one float64 per row (NaN if
-missing), or 1, a string list and one index per row. A string list is its length n, n + 1 offsets
-and the UTF-8 bytes. Integers have 32 bits.
+missing), or 1, a string list and one index per row, or 2 and the same if the strings are exact
+numbers. A string list is its length n, n + 1 offsets and the UTF-8 bytes. Integers have 32 bits.
 """
 
 import math
@@ -21,7 +21,7 @@ import pyarrow.compute as pc
 import pyarrow.parquet as pq
 
 from gradmill._errors import blame_input
-from gradmill.worker.arrow_types import TICKS_PER_SECOND, type_text
+from gradmill.worker.arrow_types import HEX_PREFIX, TICKS_PER_SECOND, is_binary, type_text
 
 _BATCH_ROWS = 1 << 15
 _BATCH_CELLS = 1 << 22
@@ -73,7 +73,11 @@ def _open(file: BinaryIO, wanted: range | None) -> tuple[pa.Schema, Iterator[pa.
     file.seek(0)
     if magic == b"PAR1":
         parquet = pq.ParquetFile(
-            file, buffer_size=1 << 16, pre_buffer=False, page_checksum_verification=True
+            file,
+            buffer_size=1 << 16,
+            pre_buffer=False,
+            page_checksum_verification=True,
+            coerce_int96_timestamp_unit="us",  # Nanoseconds end in 2262, before Spark's 9999-12-31.
         )
         schema = parquet.schema_arrow
         flat = [field.name for field in schema if not _is_nested(field)]
@@ -118,13 +122,42 @@ def _encode_batch(batch: pa.RecordBatch) -> Iterator[bytes]:
     parts = [_integer(len(batch))]
     for name, column in zip(batch.schema.names, batch.columns, strict=True):
         with blame_input(f"column {name[:40]!r} has neither numbers nor text; remove it"):
-            parts += _encode_column(_numbers_or_text(column))
+            parts += _encode_column(_numbers_or_text(column), _holds_numbers(column.type))
     if sum(map(len, parts)) <= _CHUNK_BYTES or len(batch) == 1:
         yield b"".join(parts)
     else:
         parts.clear()
         yield from _encode_batch(batch[: len(batch) // 2])
         yield from _encode_batch(batch[len(batch) // 2 :])
+
+
+def _holds_numbers(kind: pa.DataType) -> bool:
+    if pa.types.is_dictionary(kind):
+        return _holds_numbers(kind.value_type)
+    return bool(pa.types.is_decimal(kind) or pa.types.is_integer(kind))
+
+
+def _timestamp_text(column: pa.Array) -> pa.Array:
+    """Format timestamps. One with a time zone gets its local time and its offset."""
+    kind = column.type
+    zone = "+00:00" if kind.tz in ("UTC", "Etc/UTC") else kind.tz  # An offset needs no database.
+    column = column.view(pa.timestamp(kind.unit, zone))
+    with suppress(pa.ArrowInvalid):
+        column = column.cast(pa.timestamp("s", zone))
+    if zone is None:
+        return column.cast(pa.string())
+    with blame_input(f"has times in {zone[:40]!r}; install the system's package tzdata"):
+        return pc.strftime(column, "%Y-%m-%d %H:%M:%S%Ez")
+
+
+def _binary_text(value: bytes | None) -> str | None:
+    """Return bytes as their text, which older writers store like this, or else in hexadecimal."""
+    if value is None:
+        return None
+    with suppress(UnicodeDecodeError):
+        if not (text := value.decode()).startswith(HEX_PREFIX) and "\0" not in text:
+            return text
+    return HEX_PREFIX + value.hex()
 
 
 def _numbers_or_text(column: pa.Array) -> pa.Array:
@@ -141,21 +174,23 @@ def _numbers_or_text(column: pa.Array) -> pa.Array:
         ticks = column.view(pa.int64()).cast(pa.float64(), safe=False)
         return pc.divide(ticks, TICKS_PER_SECOND[kind.unit])
     elif pa.types.is_timestamp(kind):
-        utc = column.view(pa.timestamp(kind.unit))
-        with suppress(pa.ArrowInvalid):
-            utc = utc.cast(pa.timestamp("s"))
-        text = utc.cast(pa.string())
-        return pc.binary_join_element_wise(text, "+00:00", "") if kind.tz else text
+        return _timestamp_text(column)
     elif kind == pa.uuid():
         return pa.array([str(value or "") for value in column.to_pylist()], pa.string())
+    elif is_binary(kind):
+        return pa.array(map(_binary_text, column.to_pylist()), pa.string())
     return column.cast(pa.string())
 
 
-def _encode_column(column: pa.Array) -> list[Any]:
+def _encode_column(column: pa.Array, is_exact: bool) -> list[Any]:
     if column.type == pa.float64():
         return [_integer(0), _values(column.fill_null(math.nan) if column.null_count else column)]
     encoded = (column.fill_null("") if column.null_count else column).dictionary_encode()
-    return [_integer(1), *_string_list(encoded.dictionary), _values(encoded.indices)]
+    return [
+        _integer(2 if is_exact else 1),
+        *_string_list(encoded.dictionary),
+        _values(encoded.indices),
+    ]
 
 
 def _values(array: pa.Array) -> pa.Buffer:

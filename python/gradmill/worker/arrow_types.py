@@ -9,6 +9,13 @@ import pyarrow as pa
 import pyarrow.compute as pc
 
 TICKS_PER_SECOND = {"s": 1.0, "ms": 1e3, "us": 1e6, "ns": 1e9}
+HEX_PREFIX = "\\x"  # Precedes bytes that are not text, as in PostgreSQL.
+
+
+def is_binary(kind: pa.DataType) -> bool:
+    """Return whether the values of a type are bytes."""
+    varying = (pa.binary(), pa.large_binary(), pa.binary_view())
+    return kind in varying or bool(pa.types.is_fixed_size_binary(kind))
 
 
 @lru_cache
@@ -48,4 +55,12 @@ def from_text(column: pa.Array, kind: pa.DataType) -> pa.Array:
         return times.cast(pa.timestamp(kind.unit)).cast(kind)
     if kind == pa.uuid():
         return pa.array([text and uuid.UUID(text).bytes for text in column.to_pylist()], kind)
+    if is_binary(kind):
+        return pa.array(map(_bytes_of, column.to_pylist()), kind)
     return column.cast(kind)
+
+
+def _bytes_of(text: str | None) -> bytes | None:
+    if text is None:
+        return None
+    return bytes.fromhex(text[2:]) if text.startswith(HEX_PREFIX) else text.encode()

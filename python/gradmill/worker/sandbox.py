@@ -24,6 +24,7 @@ _READ_FILE, _READ_DIRECTORY = 1 << 2, 1 << 3
 _ALL_ACCESS = (1 << 13) - 1  # The rights of Landlock's first version. seccomp covers later ones.
 _SYSTEM_PATHS = """
     /lib /lib64 /usr/lib /usr/lib64 /usr/local/lib /etc/ld.so.cache /dev/urandom
+    /usr/share/zoneinfo
     /proc/cpuinfo /proc/self /sys/bus/pci/devices /sys/class/drm /sys/devices
 """
 
@@ -70,7 +71,7 @@ def _limit_resources(memory_bytes: int) -> None:
 
 
 def _restrict_files() -> None:
-    """Allow only the reading of Python modules, shared libraries and hardware information."""
+    """Allow only the reading of Python modules, libraries, time zones and hardware information."""
     readable = [
         *sys.path,
         *gradmill.__path__,

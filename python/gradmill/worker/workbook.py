@@ -1,7 +1,10 @@
-"""Converts a worksheet to CSV, so that its title and header are detected as in a text file."""
+"""Converts a worksheet to CSV, so that its title and header are detected as in a text file.
 
-import csv
+A text that could be a number is quoted, because the engine takes an unquoted 1.234 as exact.
+"""
+
 import io
+import re
 from collections.abc import Iterator
 from datetime import date, datetime, timedelta
 from typing import Any, BinaryIO
@@ -11,6 +14,7 @@ from python_calamine import CalamineSheet, CalamineWorkbook, SheetTypeEnum, Shee
 from gradmill._errors import InvalidInputError, blame_input
 
 _CHUNK_CHARACTERS = 1 << 18
+_NEEDS_QUOTES = re.compile(r'[0-9,"\r\n]')
 
 
 def convert(file: BinaryIO, sheet: str) -> tuple[Iterator[bytes], str]:
@@ -28,9 +32,9 @@ def _chunks(rows: list[list[Any]]) -> Iterator[bytes]:
     # Midnight arrives as a plain date, but a column needs one format.
     timed = {n for row in rows for n, value in enumerate(row) if isinstance(value, datetime)}
     text = io.StringIO()
-    writer = csv.writer(text)
     for row in rows:
-        writer.writerow(_field(value, n in timed) for n, value in enumerate(row))
+        line = ",".join(_field(value, n in timed) for n, value in enumerate(row))
+        text.write((line or '""') + "\r\n")
         if text.tell() >= _CHUNK_CHARACTERS:
             yield text.getvalue().encode()
             text.seek(0)
@@ -94,6 +98,8 @@ def _listed(names: list[str]) -> str:
 
 
 def _field(value: object, has_time: bool) -> str:
+    if isinstance(value, str):
+        return '"' + value.replace('"', '""') + '"' if _NEEDS_QUOTES.search(value) else value
     if isinstance(value, timedelta):
         value = value.total_seconds()
     if isinstance(value, float):

@@ -1,6 +1,7 @@
 #include "client/commands/describe_command.h"
 
 #include "base/program/exit_code.h"
+#include "client/commands/quick_exit.h"
 #include "client/report/schema_table.h"
 #include "pipeline/plan/folds.h"
 #include "pipeline/read/data_set.h"
@@ -10,6 +11,7 @@
 namespace gradmill::client {
 
 int run(const DescribeRequest& request, CoordinatorClient& /*link*/, const Console& console) {
+  const QuickExit quick_exit(console);
   if (std::optional<table::Schema> images =
           pipeline::describe_image_folders({request.tables}, request)) {
     label_paths(*images, console);

@@ -10,6 +10,7 @@
 #include "base/program/thread_options.h"
 #include "client/commands/model_source.h"
 #include "client/commands/prediction_input.h"
+#include "client/commands/quick_exit.h"
 #include "client/commands/staging.h"
 #include "client/report/evaluation_tables.h"
 #include "client/report/json_output.h"
@@ -113,6 +114,7 @@ std::optional<Request> parse_evaluate(const std::vector<std::string>& words) {
 int run(const EvaluateRequest& request, CoordinatorClient& link, const Console& console) {
   check_writable("--output", request.output);
   const model::PredictOptions options{request.threads.value_or(usable_processors()), console.stop};
+  std::optional<QuickExit> quick_exit(console);
   pipeline::ComparisonBuilder builder(request.evaluation);
   for (const std::string& name : request.models) {
     add_to_comparison(read_named_model(name, request.is_local, link, console),
@@ -128,6 +130,7 @@ int run(const EvaluateRequest& request, CoordinatorClient& link, const Console& 
                                   request.data == "-" ? "stdin" : console.label_paths(request.data),
                                   request.evaluation,
                                   options);
+  quick_exit.reset();
   if (request.format == Format::kJson) {
     write_json(console.out, report);
   } else {

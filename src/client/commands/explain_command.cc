@@ -9,6 +9,7 @@
 #include "base/program/exit_code.h"
 #include "client/commands/model_source.h"
 #include "client/commands/prediction_input.h"
+#include "client/commands/quick_exit.h"
 #include "client/report/attribution_tables.h"
 #include "model/explanation/dependence.h"
 #include "model/explanation/importance.h"
@@ -73,6 +74,7 @@ pipeline::GroundTruth truth_for_importance(const pipeline::PredictionInput& inpu
 }  // namespace
 
 int run(const ExplainRequest& request, CoordinatorClient& link, const Console& console) {
+  const QuickExit quick_exit(console);
   const std::shared_ptr<const model::Model> loaded =
       model::load_model(read_named_model(request.model, request.is_local, link, console).file,
                         request.model,

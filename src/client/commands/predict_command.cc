@@ -21,6 +21,7 @@
 #include "client/commands/prediction_input.h"
 #include "client/commands/prediction_job.h"
 #include "client/commands/prediction_output.h"
+#include "client/commands/quick_exit.h"
 #include "client/commands/staging.h"
 #include "client/report/formatting.h"
 #include "client/report/json_output.h"
@@ -251,7 +252,7 @@ pipeline::OutputFormat output_format(const PredictRequest& request, const Served
 /// Returns the name to report.
 std::string save_predictions(const PredictRequest& request,
                              const ServedModel& model,
-                             std::string_view file,
+                             const Spool& file,
                              CoordinatorClient& link,
                              const Console& console) {
   if (!is_s3_url(request.output)) {
@@ -259,7 +260,9 @@ std::string save_predictions(const PredictRequest& request,
   }
   blob::S3Buckets buckets;
   const std::string prefix = pipeline::stored_output_name(request.output);
-  pipeline::write_single_part(buckets, prefix, file, output_format(request, model));
+  std::string content;
+  file.replay([&](std::string_view part) { content += part; });
+  pipeline::write_single_part(buckets, prefix, content, output_format(request, model));
   return prefix;
 }
 
@@ -314,7 +317,7 @@ int predict_input(const PredictRequest& request,
   input.warnings.insert(input.warnings.end(), truth.warnings.begin(), truth.warnings.end());
   console.warn(input.warnings);
 
-  std::string file;
+  Spool file;
   const pipeline::OutputNames names(model, signature.encoder.header());
   pipeline::PredictionWriter writer(
       names,
@@ -343,6 +346,7 @@ int predict_input(const PredictRequest& request,
     pipeline::score_predictions(scores, truth, first, predictions.view(model.layout));
   }
 
+  std::optional<QuickExit> quick_exit(console);
   Metrics metrics = scores.metrics();
   if (!metrics.empty() && request.format == Format::kJson) {
     metrics = runner.with_probability_metrics(std::move(metrics), input, truth.weights);
@@ -352,6 +356,7 @@ int predict_input(const PredictRequest& request,
   input.warnings.append_range(drift);
   const auto warnings = writer.warnings(input.warnings);
   writer.finish(warnings, metric_members(metrics));
+  quick_exit.reset();
   if (writer.errors() > 0 && writer.errors() == input.rows()) {
     throw invalid_input(warnings.back());
   }

@@ -102,7 +102,7 @@ std::optional<Fetched> fetch(const wire::JobStatus& job,
                              const PredictionPlan& plan,
                              const JobOutputRequest& request,
                              CoordinatorClient& link,
-                             std::string& file,
+                             Spool& file,
                              const Console& console) {
   const ServedModel& model = plan.model;
   reject_item_options({.top = request.top}, request.output, model);
@@ -291,7 +291,7 @@ int write_predictions(const JobOutputRequest& request,
   if (plan.source || (job.__isset.output && !job.status.prediction.output.contains(".npy@"))) {
     return save_written_file(request, job, model, link, console);
   }
-  std::string file;
+  Spool file;
   const std::optional<Fetched> fetched = fetch(job.status, plan, request, link, file, console);
   if (!fetched) {
     return program::kDetached;
@@ -304,7 +304,7 @@ int write_predictions(const JobOutputRequest& request,
     return program::kUsage;
   }
   if (names_file(request.output)) {
-    write_file_durably(request.output, std::array{std::string_view(file)});
+    produce_file_durably(request.output, [&](const PartWriter& write) { file.replay(write); });
     show_saved(request.format, request.output, id, model, *fetched, console);
   } else if (fetched->accuracy) {
     console.err << fmt::format("accuracy {:.6f}\n", *fetched->accuracy) << std::flush;

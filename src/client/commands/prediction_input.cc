@@ -8,6 +8,7 @@
 
 #include "base/error.h"
 #include "base/plain_text.h"
+#include "client/commands/quick_exit.h"
 #include "client/report/output_file.h"
 #include "client/sdk/link/cluster_model.h"
 #include "pipeline/read/idx_images.h"
@@ -191,6 +192,7 @@ pipeline::PredictionInput read_input(const InputArguments& arguments,
                                      const ServedModel& model,
                                      const model::Signature& signature,
                                      const Console& console) {
+  const QuickExit quick_exit(console);
   for (const std::string& path : arguments.paths) {
     if (!pipeline::takes_items(model)) {
       check_not_input_file("--output", arguments.output, path);

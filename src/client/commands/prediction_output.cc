@@ -35,10 +35,10 @@ std::optional<pipeline::OutputFormat> format_of_path(const std::string& path) {
 }
 
 pipeline::PredictionWriter::Sink prediction_sink(const std::string& path,
-                                                 std::string& file,
+                                                 Spool& file,
                                                  const Console& console) {
   if (names_file(path)) {
-    return [&file](std::string_view bytes) { file += bytes; };
+    return [&file](std::string_view bytes) { file.append(bytes); };
   }
   return [&console](std::string_view bytes) { console.out << bytes << std::flush; };
 }

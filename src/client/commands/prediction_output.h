@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 
+#include "base/spool.h"
 #include "client/report/console.h"
 #include "client/request/request.h"
 #include "ml/metrics/metric.h"
@@ -24,7 +25,7 @@ void check_prediction_output(const std::string& path);
 
 /// Returns a sink that appends to `file` if `path` names a file, and that prints otherwise.
 [[nodiscard]] pipeline::PredictionWriter::Sink prediction_sink(const std::string& path,
-                                                               std::string& file,
+                                                               Spool& file,
                                                                const Console& console);
 
 /// Returns the JSON object whose members follow the predictions: the main metric and all `metrics`.

@@ -6,6 +6,7 @@
 
 #include "base/durable_file.h"
 #include "base/staging_directory.h"
+#include "base/stop.h"
 #include "client/report/transfer_bar.h"
 #include "client/request/store_path.h"
 #include "client/sdk/files/input_download.h"
@@ -70,6 +71,20 @@ std::string save_output(const std::string& path,
                         std::string_view content) {
   return save_output(path, link, console, [&](const std::string& local) {
     write_file_durably(local, {&content, 1});
+  });
+}
+
+std::string save_output(const std::string& path,
+                        CoordinatorClient& link,
+                        const Console& console,
+                        const Spool& content) {
+  return save_output(path, link, console, [&](const std::string& local) {
+    produce_file_durably(local, [&](const PartWriter& write) {
+      content.replay([&](std::string_view part) {
+        throw_if_stopped(console.stop);
+        write(part);
+      });
+    });
   });
 }
 

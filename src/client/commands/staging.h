@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "base/spool.h"
 #include "client/report/console.h"
 #include "client/sdk/link/coordinator_client.h"
 #include "model/formats/model_file.h"
@@ -40,6 +41,12 @@ std::string save_output(const std::string& path,
                         CoordinatorClient& link,
                         const Console& console,
                         std::string_view content);
+
+/// Like the other overloads, for spooled `content`. Throws Error(kCancelled) after Ctrl-C.
+std::string save_output(const std::string& path,
+                        CoordinatorClient& link,
+                        const Console& console,
+                        const Spool& content);
 
 /// Like the other overloads, for a model in the format that the extension of `path` selects.
 std::string save_output(const std::string& path,

@@ -13,6 +13,7 @@
 #include "client/commands/job_following.h"
 #include "client/commands/local_job.h"
 #include "client/commands/model_replacement.h"
+#include "client/commands/quick_exit.h"
 #include "client/commands/staging.h"
 #include "client/commands/submission.h"
 #include "client/report/candidate_table.h"
@@ -115,8 +116,10 @@ class TrainCommand {
     if (options.trains_image_network()) {
       check_network_format(InputKind::kImage);
     }
+    std::optional<QuickExit> quick_exit(console_);
     pipeline::TrainingJob job = pipeline::create_training_job(
         pipeline::DataPaths{request_.tables, request_.validation}, options, resolvers());
+    quick_exit.reset();
     return request_.is_local ? train_in_process(std::move(job)) : train_on_cluster(job);
   }
 

@@ -100,7 +100,7 @@ pipeline::PredictionInput EvaluationData::read(const ServedModel& version,
   pipeline::PredictionInput input =
       is_s3_url(data_id_) ? bucket_input(call_, data_id_, signature, keep)
       : takes_images      ? stored_images(call_.backend.files, data_id_)
-                          : stored_input(call_.backend.uploads, *file_, version, signature, keep);
+                          : stored_input(call_, *file_, version, signature, keep);
   const std::size_t outputs =
       std::max<std::size_t>(version.layout.outputs(), version.labels.size());
   require_input(input.rows() * outputs * models_ <= kEvaluatedOutputsMax,
@@ -127,7 +127,7 @@ ModelRows rows_of_stored_table(const Call& call,
   ModelRows rows;
   rows.reservation = std::make_unique<Uploads::Reservation>(
       uploads, call.caller(), uploads.bytes_to_reserve(file));
-  rows.table = uploads.read(file, pipeline::input_read_options(signature));
+  rows.table = uploads.read(file, pipeline::input_read_options(signature), call.abandoned());
   signature.prepare_table(rows.table, file.info.name, &rows.incomplete);
   model::require_usable_row(rows.table.bad_rows, rows.table.rows(), file.info.name);
   return rows;

@@ -1,5 +1,9 @@
 #include "coordinator/api/route.h"
 
+#include <condition_variable>
+#include <future>
+#include <mutex>
+
 #include "base/check.h"
 #include "base/digest.h"
 #include "base/plain_text.h"
@@ -12,6 +16,26 @@ Right right_of(const rest::Operation& operation) {
   const CallRule* const rule = rule_of(operation.name.substr(0, operation.name.find('.')));
   GRADMILL_CHECK(rule != nullptr);
   return rule->right;
+}
+
+std::stop_token Call::abandoned() const {
+  if (hang_up_watcher == nullptr) {
+    // One source tells both the handler and the watcher to end.
+    std::promise<std::stop_source> source;
+    hang_up_watcher = std::make_shared<std::jthread>(
+        [&client = exchange, own = source.get_future()](const std::stop_token& ended) mutable {
+          std::mutex mutex;
+          std::unique_lock lock(mutex);
+          std::condition_variable_any timer;
+          // The first pause serves a client of a short request that only closed its sending side.
+          do {
+            timer.wait_for(lock, ended, std::chrono::milliseconds(250), [] { return false; });
+          } while (!ended.stop_requested() && !client.has_hung_up());
+          own.get().request_stop();
+        });
+    source.set_value(hang_up_watcher->get_stop_source());
+  }
+  return hang_up_watcher->get_stop_token();
 }
 
 void Call::serve(const std::function<void(Service&)>& call) const {

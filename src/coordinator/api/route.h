@@ -3,7 +3,10 @@
 #pragma once
 
 #include <functional>
+#include <memory>
+#include <stop_token>
 #include <string_view>
+#include <thread>
 #include <vector>
 
 #include <nlohmann/json.hpp>
@@ -65,6 +68,10 @@ struct Call : rest::Call {
   std::string subject{};                   ///< For the audit log.
   /// Follows `subject` in the audit log. If set, even a request that changes nothing is audited.
   mutable std::string bucket_use{};
+  mutable std::shared_ptr<std::jthread> hang_up_watcher{};  ///< See abandoned().
+
+  /// Returns a token that is stopped once the client disconnects. Call it after reading the body.
+  [[nodiscard]] std::stop_token abandoned() const;
 
   /// Reads the body of a modifying request, then calls check_right().
   [[nodiscard]] std::string read_change(std::uint64_t bytes_max);

@@ -12,6 +12,7 @@
 #include "table/read/array_table.h"
 #include "table/read/read_table.h"
 #include "table/read/source/lakehouse.h"
+#include "table/text_input.h"
 
 namespace gradmill::coordinator::web {
 namespace {
@@ -143,17 +144,19 @@ pipeline::PredictionInput stored_images(FileStore& store,
   return input;
 }
 
-pipeline::PredictionInput stored_texts(const Uploads& uploads,
+pipeline::PredictionInput stored_texts(const Call& call,
                                        const FileManifest& file,
                                        const model::Signature& signature,
                                        std::size_t limit) {
+  const Uploads& uploads = call.backend.uploads;
   pipeline::ItemSet items;
   Diagnostics warnings;
   if (pipeline::is_text_table_name(file.info.name)) {
     const table::Table texts = uploads.read(file,
                                             {.format = signature.encoder.header().format,
                                              .expected = signature.text_columns,
-                                             .needed = signature.used_columns()});
+                                             .needed = signature.used_columns()},
+                                            call.abandoned());
     check_item_count(texts.rows());
     items = pipeline::table_texts(texts, signature, {}, warnings);
     for (Diagnostic& warning : warnings) {
@@ -169,19 +172,23 @@ pipeline::PredictionInput stored_texts(const Uploads& uploads,
   return {.items = std::move(items), .warnings = std::move(warnings)};
 }
 
-pipeline::PredictionInput stored_input(const Uploads& uploads,
+pipeline::PredictionInput stored_input(const Call& call,
                                        const FileManifest& file,
                                        const ServedModel& version,
                                        const model::Signature& signature,
                                        const std::vector<std::string>& keep,
-                                       std::size_t limit) {
+                                       std::size_t limit) try {
   if (limit > 0 || !pipeline::reads_table_rows(version, file.info.name)) {
-    return stored_texts(uploads, file, signature, limit);
+    return stored_texts(call, file, signature, limit);
   }
-  return table_rows(uploads.read(file, pipeline::input_read_options(signature, {}, keep)),
+  return table_rows(call.backend.uploads.read(
+                        file, pipeline::input_read_options(signature, {}, keep), call.abandoned()),
                     file.info.name,
                     signature,
                     keep);
+} catch (const Error& error) {
+  table::replace_encoding_remedy(error);
+  throw;
 }
 
 table::Table read_bucket_table(const Call& call,
@@ -206,7 +213,9 @@ table::Table read_bucket_table(const Call& call,
                       " exceeds the coordinator's --max-table-bytes; name a part of it, or use the "
                       "command line");
   }
-  table::Table table = table::read_table(std::span(paths).first(count), options, files);
+  table::ReadOptions reading = options;
+  reading.stop = call.abandoned();
+  table::Table table = table::read_table(std::span(paths).first(count), reading, files);
   if (!ignored.empty()) {
     table.notes.push_back(table::ignored_files_note(ignored));
   }

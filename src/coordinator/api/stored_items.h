@@ -22,14 +22,14 @@ namespace gradmill::coordinator::web {
                                                       std::vector<FileRef>* versions = nullptr);
 
 /// Reads a stored file like pipeline::read_texts(). The caller must hold a reservation.
-[[nodiscard]] pipeline::PredictionInput stored_texts(const Uploads& uploads,
+[[nodiscard]] pipeline::PredictionInput stored_texts(const Call& call,
                                                      const FileManifest& file,
                                                      const model::Signature& signature,
                                                      std::size_t limit);
 
 /// Reads a stored file as the table rows or texts of a model; see
 /// pipeline::identified_table_input(). The caller must hold a reservation.
-[[nodiscard]] pipeline::PredictionInput stored_input(const Uploads& uploads,
+[[nodiscard]] pipeline::PredictionInput stored_input(const Call& call,
                                                      const FileManifest& file,
                                                      const ServedModel& version,
                                                      const model::Signature& signature,

@@ -111,6 +111,7 @@ wire::JobAccepted submit_training(Call& call, const wire::TrainDataRequest& requ
   submission.options.run.record_training(paths.training.front(), options.values);
   options.precedent.positive_class =
       registered_positive_class(call.backend, submission.options.model, options.columns.label);
+  options.stop = call.abandoned();
   pipeline::TrainingJob job = pipeline::create_training_job(
       paths, options, coordinator_resolvers(call, submission.options.nodes));
   submission.options.record_inputs(job.inputs, job.blobs);

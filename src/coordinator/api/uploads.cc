@@ -51,11 +51,22 @@ Uploads::Reservation::Reservation(Uploads& uploads,
 
 Uploads::Reservation::~Reservation() { release_freed_memory(); }
 
-FileVersion Uploads::add(const FileManifest& file, const std::string& caller) {
+FileVersion Uploads::add(const FileManifest& file,
+                         const std::string& caller,
+                         const std::stop_token& stop) {
   {
     const Reservation reservation(*this, caller, bytes_to_reserve(file));
     // A job may ignore the columns that cannot be read.
-    static_cast<void>(read(file, {.needed = std::set<std::string>()}));
+    table::ReadOptions options = {.needed = std::set<std::string>()};
+    try {
+      static_cast<void>(read(file, options, stop));
+    } catch (const Error& error) {
+      if (error.diagnostic().code != "invalid_encoding") {
+        throw;
+      }
+      options.format.encoding = "latin1";  // It accepts every byte, so only the layout is checked.
+      static_cast<void>(read(file, options, stop));
+    }
   }
   try {
     if (FileManifest newest = store_.open({file.info.name}); newest.extents == file.extents) {
@@ -83,7 +94,10 @@ table::ByteInput Uploads::stream(const FileManifest& file) const {
   return {std::make_unique<StoredFileSource>(store_, file), file.info.name, bytes_max_};
 }
 
-table::Table Uploads::read(const FileManifest& file, const table::ReadOptions& options) const {
+table::Table Uploads::read(const FileManifest& file,
+                           table::ReadOptions options,
+                           const std::stop_token& stop) const {
+  options.stop = stop;
   return table::read_untrusted_table(stream(file), options);
 }
 

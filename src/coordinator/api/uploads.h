@@ -33,7 +33,8 @@ class Uploads {
 
   [[nodiscard]] std::uint64_t bytes_max() const { return bytes_max_; }
   /// Checks that `file` is a table and commits it, unless the newest version has the same chunks.
-  FileVersion add(const FileManifest& file, const std::string& caller);
+  /// Text in an unknown encoding passes, because its reader will name the encoding.
+  FileVersion add(const FileManifest& file, const std::string& caller, const std::stop_token& stop);
   /// Opens `[store:]NAME[@VERSION]`.
   [[nodiscard]] FileManifest open(const std::string& reference) const;
   /// Returns the size to reserve: a table's decompressed size, counted up to the largest
@@ -43,7 +44,8 @@ class Uploads {
   [[nodiscard]] table::ByteInput stream(const FileManifest& file) const;
   /// Parses a table; see table::read_untrusted_table(). The caller must hold a Reservation.
   [[nodiscard]] table::Table read(const FileManifest& file,
-                                  const table::ReadOptions& options = {}) const;
+                                  table::ReadOptions options,
+                                  const std::stop_token& stop) const;
 
  private:
   FileStore& store_;

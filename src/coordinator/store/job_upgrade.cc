@@ -38,9 +38,14 @@ std::string remove_withdrawn_feature(nlohmann::json& specification) {
 }
 
 /// Returns whether a job's outputs are those of a workflow whose stages have changed. The parts
-/// that version 0.4 has predicted may have imputed invalid values.
+/// that version 0.4 has predicted may have imputed invalid values, and it has guessed at
+/// separators.
 bool runs_changed_workflow(const JobSpecification& specification, bool is_of_04) {
-  return (specification.source() != nullptr && !is_of_04) ||
+  const SourcePlan* const source = specification.source();
+  const bool reads_images =
+      source != nullptr && (source->trains_network ||
+                            (source->backbone && source->backbone_info.input == InputKind::kImage));
+  return (source != nullptr && !(is_of_04 && reads_images)) ||
          (specification.prediction() != nullptr && specification.prediction()->source);
 }
 

@@ -49,14 +49,18 @@ Scores::Scores(std::vector<std::string> labels,
       classes_(labels_.size()),
       rankings_(labels_.size()) {}
 
+void Scores::count(std::uint32_t label, std::uint32_t predicted, double weight) {
+  ++rows_;
+  weight_ += weight;
+  count_prediction(classes_, label, predicted, weight);
+}
+
 void Scores::add(std::uint32_t label,
                  std::uint32_t predicted,
                  std::span<const double> probabilities,
                  double weight) {
   const bool is_known = label < classes_.size();
-  ++rows_;
-  weight_ += weight;
-  count_prediction(classes_, label, predicted, weight);
+  count(label, predicted, weight);
   if (is_known && predicted < classes_.size()) {
     ++confusions_[{label, predicted}];
   }

@@ -34,6 +34,8 @@ class Scores {
          bool is_multi_label = false,
          std::uint32_t positive_class = 1);
 
+  /// Like add() without probabilities, but faster, because it omits the row from confusions().
+  void count(std::uint32_t label, std::uint32_t predicted, double weight);
   /// Adds one classification result. An out-of-range index denotes an unknown label or a missing
   /// prediction and counts as an error. `probabilities` has one entry per class, or is empty.
   void add(std::uint32_t label,

@@ -9,8 +9,6 @@
 #include "base/stop.h"
 #include "pipeline/plan/outliers.h"
 #include "pipeline/plan/sample_weights.h"
-#include "table/date_text.h"
-#include "table/encode/input_cells.h"
 #include "table/profile/column_roles.h"
 #include "table/text_input.h"
 
@@ -39,17 +37,6 @@ void keep_slice(std::vector<T>& all, PartitionSlice slice) {
   all.resize(count * (slice.slice + 1) / slice.slices);
   all.erase(all.begin(),
             all.begin() + static_cast<std::ptrdiff_t>(count * slice.slice / slice.slices));
-}
-
-/// Like table::parse_date_or_iso(), but never mixes local times with times that have a UTC offset.
-std::optional<double> parse_training_date(const std::string& text, const std::string& format) {
-  if (const std::optional<double> seconds = table::parse_date_seconds(text, format)) {
-    return seconds;
-  }
-  const std::optional<std::string> iso = table::matching_date_format(text, format);
-  return iso && table::has_utc_offset(*iso) == table::has_utc_offset(format)
-             ? table::parse_date_seconds(text, *iso)
-             : std::nullopt;
 }
 
 class PartitionEncoder {
@@ -108,10 +95,10 @@ class PartitionEncoder {
       table_.columns.pop_back();
     }
     table_.format.date_format.clear();  // The encoder knows the format of each column.
-    signature_.interpret_table(table_);
+    const bool is_training = rule_.placement.training_shards > 0;
+    signature_.interpret_table(table_, is_training);
     if (!rule_.weight.empty() && !rule_.has_appended_weights) {
       weights_ = column(rule_.weight);
-      table::interpret_numbers(weights_, signature_.encoder.header());
     }
   }
 
@@ -176,9 +163,7 @@ class PartitionEncoder {
       }
       std::vector<table::Cell> meanings(feature.texts.size());
       for (std::uint32_t n = 0; n < meanings.size() && !input->date_format.empty(); ++n) {
-        const auto seconds = is_validation_table
-                                 ? table::parse_date_or_iso(feature.texts[n], input->date_format)
-                                 : parse_training_date(feature.texts[n], input->date_format);
+        const std::optional<double> seconds = input->date_seconds(feature.texts[n]);
         meanings[n] = seconds ? table::Cell::of_number(*seconds) : table::Cell();
       }
       std::vector<table::Cell> cells(feature.cells.begin(), feature.cells.end());

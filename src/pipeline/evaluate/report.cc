@@ -30,6 +30,15 @@ class ModelScorer {
   ModelScorer(const Comparison& comparison, const ComparedModel& compared)
       : all_(comparison), own_(compared), view_(compared.predictions.view(compared.layout)) {}
 
+  /// Returns the predicted class of each of `rows` if only that is resampled, or else nothing.
+  [[nodiscard]] std::vector<std::uint32_t> resampled_classes(const model::Rows& rows) const {
+    std::vector<std::uint32_t> classes;
+    for (std::size_t n = 0; n < rows.size() && all_.labels.size() > kResampledClassesMax; ++n) {
+      classes.push_back(own_.classes[view_.at(rows[n]).value().index]);
+    }
+    return classes;
+  }
+
   [[nodiscard]] ml::Scores scores(const model::Rows& rows) const {
     ml::Scores scores = empty_scores(rows.size());
     std::vector<double> probabilities(all_.labels.size());
@@ -39,15 +48,21 @@ class ModelScorer {
     return scores;
   }
 
-  /// `drawn` has indices into `rows` with their multiplicities.
+  /// `drawn` has indices into `rows` with their multiplicities. See resampled_classes().
   [[nodiscard]] ml::Scores resampled_scores(
       const model::Rows& rows,
+      std::span<const std::uint32_t> classes,
       std::span<const std::pair<std::uint32_t, std::uint32_t>> drawn) const {
     ml::Scores scores = empty_scores(drawn.size());
-    const std::size_t classes = all_.labels.size();
-    std::vector<double> probabilities(classes <= kResampledClassesMax ? classes : 0);
+    std::vector<double> probabilities(all_.labels.size());
     for (const auto& [index, count] : drawn) {
-      add(scores, rows[index], count, probabilities);
+      const std::uint32_t row = rows[index];
+      if (classes.empty()) {
+        add(scores, row, count, probabilities);
+      } else {
+        scores.count(
+            static_cast<std::uint32_t>(all_.truth[row]), classes[index], count * weight(row));
+      }
     }
     return scores;
   }
@@ -95,7 +110,7 @@ class ModelScorer {
     return {all_.labels, all_.labels.empty() ? rows : 0, all_.is_multi_label, all_.positive_class};
   }
 
-  /// `probabilities` is a buffer for all classes, or empty to score only the predicted class.
+  /// `probabilities` is a buffer for all classes.
   void add(ml::Scores& scores,
            std::uint32_t row,
            double count,
@@ -106,7 +121,7 @@ class ModelScorer {
       return;
     }
     std::ranges::fill(probabilities, 0);
-    for (std::size_t k = 0; k < predicted.probabilities.size() && !probabilities.empty(); ++k) {
+    for (std::size_t k = 0; k < predicted.probabilities.size(); ++k) {
       probabilities[own_.classes[k]] += predicted.probabilities[k];
     }
     scores.add(static_cast<std::uint32_t>(all_.truth[row]),
@@ -244,10 +259,11 @@ ReportJson evaluated_models(const Comparison& comparison,
   MetricSamples reference;
   for (const ComparedModel& compared : comparison.models) {
     const ModelScorer scorer(comparison, compared);
+    const std::vector<std::uint32_t> classes = scorer.resampled_classes(rows);
     MetricSamples samples(bootstrap.resamples());
     ml::coarse_parallel_for(samples.size(), run.threads, [&](std::size_t n, int /*worker*/) {
       throw_if_stopped(run.stop);
-      samples[n] = overall_metrics(scorer.resampled_scores(rows, bootstrap.draw(n)));
+      samples[n] = overall_metrics(scorer.resampled_scores(rows, classes, bootstrap.draw(n)));
     });
     const ml::Scores scores = scorer.scores(rows);
     samples.push_back(overall_metrics(scores));

@@ -6,6 +6,7 @@
 #include <fmt/core.h>
 
 #include "ml/numerics/bin_thresholds.h"
+#include "table/date_text.h"
 
 namespace gradmill::pipeline {
 namespace {
@@ -46,7 +47,7 @@ class KeyMaker {
       } else {
         const std::size_t first = keys_.described.size();
         add_number(column.name, *number);
-        if (number->date_format.find_first_of("Yy") != std::string::npos) {
+        if (table::has_year(number->date_format)) {
           for (DescribedKey& key : std::span(keys_.described).subspan(first)) {
             key.date_column = column.name;
           }

@@ -32,7 +32,8 @@ std::optional<double> time_in_format(const table::Column& column,
                                      const std::string& date_format,
                                      table::Cell cell) {
   if (!date_format.empty()) {
-    return table::parse_date_seconds(column.format_cell(cell), date_format);
+    return table::parse_date(column.format_cell(cell), date_format)
+        .transform(&table::DateTime::instant);
   }
   return cell.is_number() ? std::optional(cell.number()) : std::nullopt;
 }

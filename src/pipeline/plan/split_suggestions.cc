@@ -12,6 +12,7 @@
 #include "base/formats/text.h"
 #include "base/plain_text.h"
 #include "pipeline/plan/folds.h"
+#include "table/date_text.h"
 #include "table/text_input.h"
 
 namespace gradmill::pipeline {
@@ -240,7 +241,7 @@ double time_evidence(const table::Table& table,
                      std::size_t n,
                      std::span<const std::uint32_t> rows) {
   const table::ColumnSummary& summary = schema.columns[n];
-  const bool is_date = summary.date_format.find_first_of("Yy") != std::string_view::npos;
+  const bool is_date = table::has_year(summary.date_format);
   if (!is_date && !is_time_name(summary.name)) {
     return 0;
   }

@@ -92,7 +92,7 @@ std::vector<float> evaluation_weights(const table::Table& table,
     return {};
   }
   table::Column column = *found;
-  table::read_numbers(column, header, table.format);
+  table::read_numbers(column, header, table::CellOrigin::of(table));
   model::Rows rows = signature.labelled_rows(table);
   remove_weightless_rows(column, rows, "the labelled data");
   if (rows.empty()) {

@@ -13,7 +13,6 @@
 #include "pipeline/predict/class_decision.h"
 #include "pipeline/predict/prediction_json.h"
 #include "table/cell_text.h"
-#include "table/text_input.h"
 
 namespace gradmill::pipeline {
 namespace {
@@ -99,8 +98,8 @@ void PredictionWriter::write(const PredictionsView& predictions,
   }
   if ((is(OutputFormat::kCsv) || is(OutputFormat::kParquet)) && !options_.has_names &&
       !options_.has_errors.has_value()) {
-    deferred_.classes += predictions.classes;
-    deferred_.values += predictions.values;
+    deferred_.append(predictions.classes);
+    deferred_.append(predictions.values);
   } else {
     add_rows(predictions, row_names);
     flush();
@@ -108,7 +107,15 @@ void PredictionWriter::write(const PredictionsView& predictions,
 }
 
 void PredictionWriter::finish(std::span<const Diagnostic> warnings, std::string_view extra) {
-  add_rows(deferred_.view(names_.layout), {});
+  Predictions batch;
+  bool has_classes = false;
+  deferred_.replay([&](std::string_view part) {
+    has_classes = !has_classes;
+    (has_classes ? batch.classes : batch.values) = part;
+    if (!has_classes) {
+      add_rows(batch.view(names_.layout), {});
+    }
+  });
   if (rows_ == 0 && !is(OutputFormat::kText)) {
     start();
   }
@@ -272,7 +279,7 @@ void PredictionWriter::add_line(const Row& row, std::size_t rank) {
 
 void PredictionWriter::add_input_fields(const table::Fields& fields) {
   for (const std::string& text : fields) {
-    buffer_.append(csv_field(table::to_utf8(text))).append(delimiter_);
+    buffer_.append(csv_field(text)).append(delimiter_);
   }
 }
 

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/diagnostic.h"
+#include "base/spool.h"
 #include "pipeline/predict/output_columns.h"
 #include "protocol/row_warnings.h"
 #include "table/read/formats/parquet_writer.h"
@@ -75,7 +76,7 @@ class PredictionWriter {
   std::vector<table::ParquetColumn> typed_columns_;
   std::vector<std::string> labels_;  // Escaped for the format.
   std::optional<table::ParquetWriter> parquet_;
-  Predictions deferred_;
+  Spool deferred_;  // The classes and the values of each batch, in turn.
   std::string buffer_;
   std::vector<std::size_t> widths_;  // Of the aligned columns so far.
   std::uint64_t rows_ = 0;

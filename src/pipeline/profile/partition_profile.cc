@@ -5,18 +5,12 @@
 #include "base/binary_codec.h"
 #include "ml/numerics/split_mix.h"
 #include "pipeline/profile/sample.h"
+#include "table/cell_text.h"
 #include "table/profile/row_order.h"
 #include "table/profile/value_counts.h"
 
 namespace gradmill::pipeline {
 namespace {
-
-/// Returns whether `options` let the column with this name or number be read as quantities.
-bool may_be_numeric(const std::string& column, const table::SchemaOptions& options) {
-  const auto type = options.types.find(column);
-  return !std::ranges::contains(options.ignored, column) &&
-         (type == options.types.end() || type->second == table::ColumnType::kNumber);
-}
 
 /// Returns whether each row has a value in the first label column, and a weight other than zero.
 std::vector<bool> find_labelled(const table::Table& rows, const table::SchemaOptions& options) {
@@ -137,7 +131,6 @@ void TableTotals::add(const TableTotals& part) {
   for (const auto& [file, hash] : part.file_hashes) {
     file_hashes[file] += hash;
   }
-  merge_decimals(decimals, part.decimals);
   std::ranges::copy(part.notes, std::back_inserter(notes));
   for (const auto& [code, count] : part.skipped_rows) {
     skipped_rows[code] += count;
@@ -162,23 +155,23 @@ double sample_rate_of(const PartitionedTable& table, std::uint64_t partition_byt
   return std::max(rate, std::min(1.0, kRowsMin / rows));
 }
 
-std::string profile_partition(const PartitionRows& rows,
+std::string profile_partition(PartitionRows rows,
                               std::uint64_t first_row,
                               const table::SchemaOptions& columns,
                               const ProfileOptions& options) {
+  for (table::Column& column : rows.table.columns) {
+    if (const auto used = options.separators.find(column.name); used != options.separators.end()) {
+      table::apply_separators(column, used->second, table::na_numbers(rows.table.format));
+    }
+  }
   const table::Table& all = rows.table;
-  TableTotals totals = {all.rows(), 0, {}, {}, rows.decimals, all.notes, all.skipped_rows};
+  TableTotals totals = {all.rows(), 0, {}, {}, all.notes, all.skipped_rows};
   if (all.rows() == 0) {
     return encode_binary(totals);
   }
   totals.labelled = count_labelled(all, columns);
   std::vector<std::string> names;
-  for (const table::Column& column : all.columns) {
-    if (may_be_numeric(names.emplace_back(column.name), columns) &&
-        may_be_numeric(std::to_string(names.size()), columns)) {
-      add_column_decimals(totals.decimals, column);
-    }
-  }
+  std::ranges::transform(all.columns, std::back_inserter(names), &table::Column::name);
   std::ranges::sort(names);  // Files may order their columns differently.
   if (options.files > 1 || options.sample_rate < 1) {
     const std::vector<std::uint64_t> hashes = table::row_hashes(all, names);

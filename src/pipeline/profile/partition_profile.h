@@ -26,7 +26,6 @@ struct TableTotals {
   std::uint64_t labelled = 0;  ///< The rows with a value in the first label column, and a weight.
   std::map<std::string, ColumnTotals> columns;         ///< Empty if the sample has all rows.
   std::map<std::uint64_t, std::uint64_t> file_hashes;  ///< Sums of row hashes, by file index.
-  FileDecimals decimals;
   Diagnostics notes;
   std::map<std::string, std::uint64_t> skipped_rows;  ///< See table::Table.
 
@@ -38,7 +37,6 @@ auto as_tuple(MaybeConst<TableTotals> auto& totals) {
                   totals.labelled,
                   totals.columns,
                   totals.file_hashes,
-                  totals.decimals,
                   totals.notes,
                   totals.skipped_rows);
 }
@@ -48,12 +46,18 @@ struct ProfileOptions {
   double labelled_rate = 1;  ///< The rate for rows with a label; at least `sample_rate`.
   std::uint64_t files = 1;  ///< Of the job. The rows of several, or of a sampled table, are hashed.
   std::vector<std::string> counted{};  ///< Columns whose values are counted even if unique.
+  /// Of the columns in which the sample has shown separators of thousands, by name.
+  std::map<std::string, table::Separators> separators{};
 
   friend bool operator==(const ProfileOptions&, const ProfileOptions&) = default;
 };
 
 auto as_tuple(MaybeConst<ProfileOptions> auto& options) {
-  return std::tie(options.sample_rate, options.labelled_rate, options.files, options.counted);
+  return std::tie(options.sample_rate,
+                  options.labelled_rate,
+                  options.files,
+                  options.counted,
+                  options.separators);
 }
 
 /// Returns the share of a table's rows that planning sees. With the default `partition_bytes`, that
@@ -62,7 +66,7 @@ auto as_tuple(MaybeConst<ProfileOptions> auto& options) {
 
 /// Returns the serialised profile of a partition. A row is drawn by its position in the table, so
 /// the sample does not depend on the file format. `first_row` is Partition::first_row.
-[[nodiscard]] std::string profile_partition(const PartitionRows& rows,
+[[nodiscard]] std::string profile_partition(PartitionRows rows,
                                             std::uint64_t first_row,
                                             const table::SchemaOptions& columns,
                                             const ProfileOptions& options);

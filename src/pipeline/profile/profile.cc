@@ -49,7 +49,7 @@ double count_pairs(const table::ValueCounts& counts) {
 
 TableProfile::TableProfile(std::span<const std::string_view> profiles,
                            const table::SchemaOptions& columns) {
-  std::vector<table::FileTable> samples;
+  std::optional<table::FileTable> samples;
   Selection selection;
   for (const std::string_view profile : profiles) {
     BinaryReader reader{profile};
@@ -59,7 +59,7 @@ TableProfile::TableProfile(std::span<const std::string_view> profiles,
     if (part.rows == 0) {
       continue;
     }
-    table::FileTable& file = samples.emplace_back();
+    table::FileTable file;
     file.table = table::decode_table(reader.take(reader.next<std::uint64_t>()));
     const std::size_t first = positions_.size();
     const std::size_t end = first + file.table.rows();
@@ -79,12 +79,12 @@ TableProfile::TableProfile(std::span<const std::string_view> profiles,
       position += first_row;
     }
     file.name = plain_line(origins_->paths.at(origins_->rows[first].file));
+    table::append_file(samples, std::move(file));
   }
-  if (samples.empty()) {
+  if (!samples) {
     return;
   }
-  sample_ = samples.size() == 1 ? std::move(samples.front().table)
-                                : table::concatenate_files(std::move(samples));
+  sample_ = std::move(samples->table);
   if (!selection.empty()) {
     BinaryReader::require(selection.size() == sample_.rows());
     std::ranges::replace(selection, Sampled::kWitness, Sampled::kNo);
@@ -111,7 +111,8 @@ Diagnostic TableProfile::qualify(Diagnostic diagnostic) const {
   return diagnostic;
 }
 
-ProfileOptions TableProfile::revise(ProfileOptions used) const {
+ProfileOptions TableProfile::revise(ProfileOptions used,
+                                    const table::SchemaOptions& columns) const {
   if (is_complete()) {
     return used;
   }
@@ -119,7 +120,13 @@ ProfileOptions TableProfile::revise(ProfileOptions used) const {
     used.labelled_rate = used.sample_rate * static_cast<double>(totals_.rows) /
                          static_cast<double>(totals_.labelled);
   }
-  for (const table::Column& column : sample_.columns) {
+  const table::TableSeparators found = table::find_separators(sample_, columns);
+  for (std::size_t n = 0; const table::Column& column : sample_.columns) {
+    const table::Separators separators = found.columns[n++].separators;
+    if (const char thousands = separators.of_thousands();
+        thousands != 0 && table::NumberForms(column).may_be_ambiguous(thousands)) {
+      used.separators[column.name] = separators;  // The totals have taken them for fractions.
+    }
     const ColumnTotals& cells = totals_.columns.at(column.name);
     if (cells.uncounted == 0) {
       continue;
@@ -163,6 +170,36 @@ void TableProfile::set_counted_values(table::ColumnSummary& column, std::uint64_
   column.values = has_all ? values : std::max(column.values, values);
 }
 
+bool TableProfile::has_mostly_numbers(const table::Column& parsed) const {
+  const ColumnTotals& cells = totals_.columns.at(parsed.name);
+  // Witnesses overstate the share of strings. The ratio is that of table::has_measurements().
+  const std::uint64_t strings = totals_.rows - cells.missing - cells.numbers;
+  if (strings == 0 || cells.numbers < 10 * strings || cells.maximum >= table::kExactIntegerLimit ||
+      table::is_identifier_name(parsed.name)) {
+    return false;
+  }
+  const table::ValueCounts counts = table::count_values(parsed);
+  return 2 * counts.numbers >= counts.values.size();  // Otherwise, the type would be rejected.
+}
+
+table::Schema TableProfile::infer_sample_schema(const std::vector<table::Column>& parsed,
+                                                table::SchemaOptions& options) {
+  for (;;) {
+    try {
+      return table::infer_schema(sample_, options);
+    } catch (const Error& error) {
+      const auto column =
+          std::ranges::find(parsed, error.diagnostic().column, &table::Column::name);
+      if (error.diagnostic().code != "unread_numbers" || column == parsed.end() ||
+          !has_mostly_numbers(*column) ||
+          !options.types.try_emplace(column->name, table::ColumnType::kNumber).second) {
+        throw;
+      }
+      sample_.columns = parsed;
+    }
+  }
+}
+
 std::optional<table::ColumnType> TableProfile::corrected_type(const table::ColumnSummary& column,
                                                               const table::Column& parsed,
                                                               std::size_t position) const {
@@ -176,14 +213,8 @@ std::optional<table::ColumnType> TableProfile::corrected_type(const table::Colum
   if (column.type != ColumnType::kIdentifier && column.type != ColumnType::kText) {
     return std::nullopt;
   }
-  // Witnesses overstate the share of strings. The ratio is that of table::has_measurements().
-  if (const std::uint64_t strings = totals_.rows - cells.missing - cells.numbers;
-      strings > 0 && cells.numbers >= 10 * strings && cells.maximum < table::kExactIntegerLimit &&
-      !table::is_identifier_name(column.name)) {
-    const table::ValueCounts counts = table::count_values(parsed);
-    if (2 * counts.numbers >= counts.values.size()) {  // Otherwise, the type would be rejected.
-      return ColumnType::kNumber;
-    }
+  if (has_mostly_numbers(parsed)) {
+    return ColumnType::kNumber;
   }
   std::uint64_t repeats = 0;  // Values that are unique in a sample may repeat in the table.
   for (const table::ValueFrequency& frequency : frequencies(position)) {
@@ -200,7 +231,7 @@ table::Schema TableProfile::infer_schema(table::SchemaOptions options) {
     return table::infer_schema(sample_, options);
   }
   std::vector<table::Column> parsed = sample_.columns;
-  table::Schema schema = table::infer_schema(sample_, options);
+  table::Schema schema = infer_sample_schema(parsed, options);
   const std::size_t given = options.types.size();
   for (std::size_t n = 0; n < schema.columns.size(); ++n) {
     if (const auto type = corrected_type(schema.columns[n], parsed[n], n);

@@ -37,7 +37,8 @@ class TableProfile {
   /// Returns the options with which to profile the table again, or `used` if that is unnecessary.
   /// It is necessary if most rows lack a label, or if values are unique within a partition but
   /// repeat in the sample, like the IDs of panel data that is sorted by time.
-  [[nodiscard]] ProfileOptions revise(ProfileOptions used) const;
+  [[nodiscard]] ProfileOptions revise(ProfileOptions used,
+                                      const table::SchemaOptions& columns) const;
 
   /// Returns the most frequent values of a column, as written. They are not counted in partitions
   /// where they are measurements or unique. Requires an incomplete sample.
@@ -52,6 +53,12 @@ class TableProfile {
   [[nodiscard]] table::Schema infer_schema(table::SchemaOptions options);
 
  private:
+  /// Returns whether the whole table has few strings among the numbers of a sampled column.
+  [[nodiscard]] bool has_mostly_numbers(const table::Column& parsed) const;
+  /// Infers the schema of the sample, whose columns were `parsed`. Adds to `options` the columns
+  /// whose strings only seem too many for numbers.
+  [[nodiscard]] table::Schema infer_sample_schema(const std::vector<table::Column>& parsed,
+                                                  table::SchemaOptions& options);
   [[nodiscard]] std::optional<table::ColumnType> corrected_type(const table::ColumnSummary& column,
                                                                 const table::Column& parsed,
                                                                 std::size_t position) const;

@@ -16,6 +16,7 @@
 #include "table/read/formats/file_format.h"
 #include "table/read/read_table.h"
 #include "table/text_input.h"
+#include "table/unicode.h"
 
 namespace gradmill::pipeline {
 namespace {
@@ -44,9 +45,7 @@ std::string start_of_file(const std::string& path, const table::FileSystem& file
 }
 
 Item image_file_item(const std::string& path, std::string label) {
-  return {table::to_utf8(path), table::to_utf8(std::move(label)), [path] {
-            return read_image_file(path);
-          }};
+  return {table::to_utf8(path), std::move(label), [path] { return read_image_file(path); }};
 }
 
 /// Returns the column with the earliest of `names`, or null. The case of letters is a tie-breaker.
@@ -130,7 +129,7 @@ Item text_item(std::string text) {
 
 std::string class_folder(std::string_view relative) {
   const std::size_t slash = relative.find('/');
-  return slash == std::string_view::npos ? "" : std::string(relative.substr(0, slash));
+  return slash == std::string_view::npos ? "" : table::normalized_text(relative.substr(0, slash));
 }
 
 ItemSet images_below(const std::string& directory,
@@ -169,9 +168,10 @@ ItemSet list_images(const std::vector<std::string>& paths, Diagnostics& warnings
 bool is_text_table_name(const std::string& path) { return table::has_table_extension(path); }
 
 ItemSet line_texts(table::ByteInput input) {
+  table::reject_other_formats(input);
   table::TextInput text(input);
   ItemSet items;
-  for (std::string buffer; text.read(buffer);) {
+  for (std::string buffer; text.read(buffer, items.size() + 1);) {
     std::size_t start = 0;
     for (std::size_t end = 0; (end = buffer.find('\n', start)) != std::string::npos;
          start = end + 1) {
@@ -243,10 +243,7 @@ std::uint16_t item_label(const Item& item, const std::vector<std::string>& label
   }
   auto found = std::ranges::find(labels, item.label);
   if (found == labels.end()) {
-    const std::string lower = table::to_lower_ascii(item.label);
-    found = std::ranges::find_if(labels, [&](const std::string& label) {
-      return label.size() == lower.size() && table::to_lower_ascii(label) == lower;
-    });
+    found = std::ranges::find(labels, table::folded_case(item.label), table::folded_case);
   }
   if (found != labels.end()) {
     return static_cast<std::uint16_t>(found - labels.begin());

@@ -102,17 +102,15 @@ class TextSurvey {
   }
 
   SurveyResult run(const std::stop_token& stop) {
-    table::ReadOptions options = request_.options;
+    table::FileJoiner joiner(request_.options);
     for (const FileWindow& file : request_.files) {
       throw_if_stopped(stop);
-      read_start(file.path, options);
-      options.format.prefers_decimal_comma |=
-          starts_.back().decimal == ',' && !options.has_independent_rows();
+      joiner.add(read_start(file.path));
     }
-    const table::Table joined = table::join_files(starts_, request_.options);
+    const table::Table joined = std::move(joiner).finish();
     for (std::size_t n = 0, row = 0; n < starts_.size(); row = joined.file_ends[n++]) {
       result_.texts[n].range.columns = joined.columns.size();
-      const bool starts_with_header = joined.file_ends[n] - row < starts_[n].table.rows();
+      const bool starts_with_header = joined.file_ends[n] - row < starts_[n].rows;
       find_names(n, starts_with_header);
       find_first_row(n, starts_with_header);
     }
@@ -120,34 +118,44 @@ class TextSurvey {
   }
 
  private:
-  void read_start(const std::string& path, const table::ReadOptions& options) {
+  /// What remains of a file's first rows once they are joined.
+  struct Start {
+    std::size_t rows = 0;
+    std::size_t empty_rows = 0;
+    bool has_names = false;
+    table::Fields names{};  // Of the reader, or else from a comment.
+  };
+
+  table::FileTable read_start(const std::string& path) {
     table::ByteInput input = files_.open(path);
     if (!is_text_input(input)) {
       throw UnfinishedSurvey(SurveyResult::kOtherFormat);
     }
     table::TextLayout& layout = result_.texts.emplace_back().range.layout;
-    const table::Table& start =
-        starts_.emplace_back(table::read_text_start(input, options, request_.rows_per_file, layout))
-            .table;
+    table::FileTable file =
+        table::read_text_start(input, request_.options, request_.rows_per_file, layout);
     std::ranges::copy_if(  // The partitions count the rows that they skip.
-        start.notes,
+        file.table.notes,
         std::back_inserter(result_.notes.emplace_back()),
-        [&](const Diagnostic& note) { return !start.skipped_rows.contains(note.code); });
+        [&](const Diagnostic& note) { return !file.table.skipped_rows.contains(note.code); });
+    Start& start = starts_.emplace_back(file.table.rows(), file.empty_rows, file.table.has_header);
+    if (start.has_names) {
+      std::ranges::transform(
+          file.table.columns, std::back_inserter(start.names), &table::Column::name);
+    } else {
+      start.names = file.comment_names;
+    }
+    return file;
   }
 
   void find_names(std::size_t n, bool starts_with_header) {
-    const table::FileTable& start = starts_[n];
+    const Start& start = starts_[n];
     TextRange& range = result_.texts[n].range;
     if (starts_with_header) {
-      range.names = start.first_row;
-    } else if (start.table.has_header) {
-      std::ranges::transform(
-          start.table.columns, std::back_inserter(range.names), &table::Column::name);
-    } else {
-      range.names =
-          start.comment_names.empty() ? result_.texts.front().range.names : start.comment_names;
-      range.layout.first_line -= start.empty_rows;
+      return;
     }
+    range.names = start.names.empty() ? result_.texts.front().range.column_names() : start.names;
+    range.layout.first_line -= start.has_names ? 0 : start.empty_rows;
   }
 
   void find_first_row(std::size_t n, bool starts_with_header) {
@@ -163,7 +171,7 @@ class TextSurvey {
   const SurveyRequest& request_;
   FileContents contents_;  // A window that is not whole ends with an empty reference.
   const BlobFiles files_;
-  std::vector<table::FileTable> starts_;
+  std::vector<Start> starts_;
   SurveyResult result_;
 };
 

@@ -77,10 +77,12 @@ table::FileTable read_parquet_range(const FileRange& range,
 table::FileTable read_text_range(const FileRange& range,
                                  table::ReadOptions options,
                                  const BlobLoader& load,
-                                 table::RowOrigins& origins) {
+                                 table::RowOrigins& origins,
+                                 const std::stop_token& stop) {
   const TextRange& text = range.text.value();
+  const std::vector<std::string> names = text.column_names();
   BinaryReader::require(text.columns > 0 && text.columns <= text.layout.width &&
-                        (text.names.empty() || text.names.size() == text.layout.width));
+                        (names.empty() || names.size() == text.layout.width));
   const Blob prefix = make_blob('\n' + text.header_row);
   const Blob ending = make_blob(text.ending);
   FileContents contents = {{range.path, {{prefix.ref, 0, prefix.ref.bytes}}}};
@@ -93,6 +95,7 @@ table::FileTable read_text_range(const FileRange& range,
   table::TextLayout layout = text.layout;
   layout.first_line -= table::count_line_endings(text.header_row);
   options.format.encoding.clear();
+  options.stop = stop;
   std::vector<std::uint64_t> lines;
   table::FileTable file = table::read_text_rows(input, options, layout, lines);
   table::Table& rows = file.table;
@@ -102,8 +105,8 @@ table::FileTable read_text_range(const FileRange& range,
                   file.name + ": its header is not a regular row; remove the lines above it");
     table::remove_header(rows);
   }
-  if (!text.names.empty()) {
-    table::set_names(rows, text.names);
+  if (!names.empty()) {
+    table::set_names(rows, names);
   }
   for (; rows.columns.size() > text.columns; rows.columns.pop_back()) {
     const table::Cells& cells = rows.columns.back().cells;
@@ -137,34 +140,16 @@ PartitionRows read_parsed(const Partition& partition, std::string_view bytes) {
   }
   BinaryReader::require(origins->rows.size() == rows.rows());
   table::set_origins(rows, origins);
-  return {std::move(rows), origins, {}};
-}
-
-void add_decimal(FileDecimals& all,
-                 const std::string& path,
-                 const std::string& column,
-                 char decimal) {
-  if (all[path].try_emplace(column, decimal).first->second == decimal) {
-    return;
-  }
-  if (column.empty()) {
-    throw invalid_input(Diagnostic{
-        .code = "ambiguous_decimal",
-        .message =
-            plain_line(path) + ": some rows imply a decimal point and others a decimal comma",
-        .remedy = {.option = "decimal", .advice = "choose one with {}"}});
-  }
-  throw invalid_input(Diagnostic{
-      .code = "ambiguous_decimal",
-      .column = column,
-      .message = fmt::format("{}: in column {}, some rows imply that 1.234 is a fraction and "
-                             "others that it is 1234; write the column with decimal commas",
-                             plain_line(path),
-                             formats::in_quotes(column)),
-      .remedy = {"decimal", ".", "or use {} if no column has decimal commas"}});
+  return {std::move(rows), origins};
 }
 
 }  // namespace
+
+std::vector<std::string> TextRange::column_names() const {
+  const std::string row = header_row + '\n';  // A final carriage return would not end it.
+  std::string_view rest = row;
+  return names.empty() ? table::take_row(rest, layout.dialect) : names;
+}
 
 std::uint64_t Partition::rows() const {
   std::uint64_t sum = 0;
@@ -200,38 +185,6 @@ std::vector<Blob> chunks_of(const std::vector<const FileContent*>& contents) {
   return chunks;
 }
 
-void merge_decimals(FileDecimals& all, const FileDecimals& next) {
-  for (const auto& [path, columns] : next) {
-    for (const auto& [column, decimal] : columns) {
-      add_decimal(all, path, column, decimal);
-    }
-  }
-}
-
-void add_column_decimals(FileDecimals& all, const table::Column& column) {
-  // Among decimal commas, a number with a point is a literal. Numbers in free text do not matter.
-  const auto has_commas = [](const auto& file) { return file.second.at("") == ','; };
-  const auto is_number = [](table::Cell cell) { return cell.is_number(); };
-  if (column.spellings.literals().size() == 0 || std::ranges::none_of(all, has_commas) ||
-      std::cmp_less(std::count_if(column.cells.begin(), column.cells.end(), is_number),
-                    column.texts.size())) {
-    return;
-  }
-  for (std::size_t row = 0; row < column.cells.size(); ++row) {
-    const table::Cell cell = column.cells[row];
-    const std::string text = cell.is_number() ? column.original_text(row) : "";
-    if (!text.contains('.')) {
-      continue;
-    }
-    const bool by_point = table::parse_formatted_number(text, '.') == cell.number();
-    const bool by_comma = table::parse_formatted_number(text, ',') == cell.number();
-    const auto file = all.find(column.origins->paths.at(column.origins->rows.at(row).file));
-    if (by_point != by_comma && file != all.end() && has_commas(*file)) {
-      add_decimal(all, file->first, column.name, by_point ? '.' : ',');
-    }
-  }
-}
-
 PartitionRows read_partition(const Partition& partition,
                              const table::ReadOptions& options,
                              std::span<const Blob> chunks,
@@ -242,31 +195,27 @@ PartitionRows read_partition(const Partition& partition,
     return read_parsed(partition, *load(*partition.parsed).bytes);
   }
   const auto origins = std::make_shared<table::RowOrigins>();
-  PartitionRows result = {{}, origins, {}};
-  std::vector<table::FileTable> files;
+  std::optional<table::FileTable> all;
   std::vector<std::string> paths;
   table::ParquetRangeReader parquet(stop);
   for (const FileRange& range : partition.ranges) {
     origins->paths[range.file] = paths.emplace_back(range.path);
     origins->unit =
         range.text ? table::RowOrigins::Unit::kLineOfFile : table::RowOrigins::Unit::kRowOfFile;
-    table::FileTable& file = files.emplace_back(
+    table::FileTable file =
         range.text
-            ? read_text_range(range, options, load, *origins)
-            : read_parquet_range(range, options, partition.bytes_max, load, *origins, parquet));
+            ? read_text_range(range, options, load, *origins, stop)
+            : read_parquet_range(range, options, partition.bytes_max, load, *origins, parquet);
     for (table::Column& column : file.table.columns) {
       table::apply_na_values(column, options.format);
     }
     file.table.format = options.format;
-    file.table.format.prefers_decimal_comma = file.decimal == ',';
-    if (file.decimal) {
-      result.decimals[range.path][""] = *file.decimal;
+    for (table::BadRow& bad : file.table.bad_rows) {  // append_file() names the later files.
+      bad.message.insert(0, !all && range.file > 0 ? file.name + ": " : "");
     }
+    table::append_file(all, std::move(file));
   }
-  for (table::BadRow& bad : files.front().table.bad_rows) {  // The others are named below.
-    bad.message.insert(0, partition.ranges.front().file > 0 ? files.front().name + ": " : "");
-  }
-  result.table = table::concatenate_files(std::move(files));
+  PartitionRows result = {std::move(all->table), origins};
   if (!partition.keys.empty()) {
     table::add_partition_columns(
         result.table, paths, {.format = options.format, .expected = partition.keys});

@@ -15,12 +15,7 @@
 namespace gradmill::table {
 
 auto as_tuple(MaybeConst<TextLayout> auto& layout) {
-  return std::tie(layout.dialect,
-                  layout.width,
-                  layout.has_comments,
-                  layout.decimal,
-                  layout.numeric_columns,
-                  layout.first_line);
+  return std::tie(layout.dialect, layout.width, layout.has_comments, layout.first_line);
 }
 /// Omits what only a model sets.
 auto as_tuple(MaybeConst<ReadOptions> auto& options) {
@@ -40,10 +35,13 @@ namespace gradmill::pipeline {
 struct TextRange {
   table::TextLayout layout;        ///< With the first line of the range.
   std::string header_row;          ///< As written, to recognise its repetitions. May be empty.
-  std::vector<std::string> names;  ///< Empty if the table has no header.
+  std::vector<std::string> names;  ///< Empty if `header_row` has them, or the table has none.
   std::uint64_t columns = 0;       ///< Without the empty columns that trailing delimiters create.
   /// The bytes that follow FileRange::contents. They end its last record, and save sending a chunk.
   std::string ending{};
+
+  /// Returns `names`, or else the fields of `header_row`.
+  [[nodiscard]] std::vector<std::string> column_names() const;
 };
 
 /// Consecutive rows of one file.
@@ -96,21 +94,9 @@ auto as_tuple(MaybeConst<PartitionedTable> auto& table) {
 /// Returns the chunks of `contents` as blobs without bytes or duplicates, in order.
 [[nodiscard]] std::vector<Blob> chunks_of(const std::vector<const FileContent*>& contents);
 
-/// The decimal separators that were detected, by path and column. The column "" is the whole file.
-using FileDecimals = std::map<std::string, std::map<std::string, char>>;
-
-/// Adds the separators of a further partition. Throws Error(kInvalidInput) if they differ.
-void merge_decimals(FileDecimals& all, const FileDecimals& next);
-
-/// Adds the separator with which the points in `column` were read, in files with decimal commas.
-/// There, each partition infers from its own rows whether 1.234 is a fraction. Throws like
-/// merge_decimals().
-void add_column_decimals(FileDecimals& all, const table::Column& column);
-
 struct PartitionRows {
   table::Table table;                                ///< May have no rows.
   std::shared_ptr<const table::RowOrigins> origins;  ///< Those of its columns.
-  FileDecimals decimals;
 };
 
 /// Reads a partition from its chunks(). Throws Error(kInvalidInput), naming the file and line,

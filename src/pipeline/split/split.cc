@@ -35,13 +35,13 @@ class FileSplitter {
     table::Table keys = {
         .columns = {}, .has_header = true, .file_ends = std::vector<std::size_t>(paths_.size())};
     if (survey.texts.empty()) {
-      options_.reject_explicit({"delimiter", "decimal", "header", "encoding"}, paths_.front());
+      options_.reject_explicit({"delimiter", "header", "encoding"}, paths_.front());
       target_bytes_ *= 4;  // Each range starts a worker process.
       for (std::size_t file = 0; file < paths_.size(); ++file) {
         split_parquet(file, survey.parquet[file]);
       }
     } else {
-      keys.has_header = !survey.texts.front().range.names.empty();
+      keys.has_header = !survey.texts.front().range.column_names().empty();
       table_.columns = survey.texts.front().range.columns;
       scan_text_files(paths_,
                       survey.texts,

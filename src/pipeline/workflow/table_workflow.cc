@@ -111,9 +111,10 @@ std::string plan_stage(const job::StageInput& input) {
   TableProfile validation(all.subspan(request.training_profiles), request.columns);
   if (const auto& used = request.revisable) {
     BinaryReader::require(used->size() == 2);
-    std::vector<ProfileOptions> revised = {training.revise(used->front()),
-                                           validation.revise(used->back())};
+    std::vector<ProfileOptions> revised = {training.revise(used->front(), request.columns),
+                                           validation.revise(used->back(), request.columns)};
     revised.back().counted.clear();  // Only the training table has a vocabulary.
+    revised.back().separators.clear();
     if (revised != *used) {
       return encode_binary(revised);
     }
@@ -270,6 +271,7 @@ class TableWorkflow {
   /// Splits and profiles a table, and returns the notes of the split.
   Diagnostics add_table(Input& table, table::ReadOptions reading) {
     table.reading = std::move(reading);
+    table.reading.stop = source_.options.stop;
     PartitionedTable parts = split(table);
     rows_ += parts.rows;
     const double rate = sample_rate_of(parts, manifest_.partition_bytes);

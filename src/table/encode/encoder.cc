@@ -15,9 +15,11 @@
 #include "base/error.h"
 #include "base/formats/text.h"
 #include "table/cell_text.h"
+#include "table/column_names.h"
 #include "table/date_text.h"
 #include "table/encode/compact_row.h"
 #include "table/read/source/names.h"
+#include "table/unicode.h"
 
 namespace gradmill::table {
 namespace {
@@ -108,8 +110,7 @@ std::optional<double> value_for_slow(const NumericInput& input,
   }
   const bool is_date = !input.date_format.empty();
   const std::optional<double> seconds =
-      cell.is_text() && is_date ? parse_date_or_iso(column.texts[cell.text()], input.date_format)
-                                : std::nullopt;
+      cell.is_text() && is_date ? input.date_seconds(column.texts[cell.text()]) : std::nullopt;
   if (!seconds && (!input.median || (cell.is_text() &&
                                      !input.treats_as_missing(column.texts.prefix(cell.text()))))) {
     throw encoding_error(
@@ -188,6 +189,11 @@ std::optional<std::size_t> CategoricalInput::find(std::string_view text) const {
   if (const std::string_view plain = unescape_formula(text); plain.size() < text.size()) {
     return find(plain);
   }
+  if (!is_ascii(text)) {
+    if (const std::string normalized = normalized_text(text); normalized != text) {
+      return find(normalized);
+    }
+  }
   if (values.size() > kScannedMax) {
     return std::nullopt;
   }
@@ -202,8 +208,23 @@ std::optional<std::size_t> CategoricalInput::find(std::string_view text) const {
   return static_cast<std::size_t>(found - values.begin());
 }
 
+Separators Header::separators_of(const std::string& column) const {
+  const auto found = separators.find(column);
+  return found == separators.end() ? Separators() : found->second;
+}
+
+char Header::decimal_of(const std::string& column) const {
+  const Separators own = separators_of(column);
+  if (const char thousands = own.of_thousands(); thousands != 0) {
+    return other_separator(thousands);
+  }
+  return own.point == Use::kDecimals ? '.' : decimal();
+}
+
 ReadOptions Header::read_options(ReadOptions given) const {
-  given.format = given.format.with_defaults(format);
+  TextFormat stored = format;
+  stored.decimal.reset();
+  given.format = given.format.with_defaults(stored);
   given.expected = names;
   return given;
 }
@@ -218,6 +239,12 @@ std::vector<std::string> Header::target_names(const std::string& unnamed) const 
 
 std::uint32_t NumericInput::marker_hash(std::string_view text) {
   return static_cast<std::uint32_t>(checksum(text.substr(0, TextPool::kPrefixBytes)));
+}
+
+std::optional<double> NumericInput::date_seconds(std::string_view text) const {
+  return parse_date(text, date_format).transform([&](const DateTime& time) {
+    return clock == Clock::kInstant ? time.instant() : time.local;
+  });
 }
 
 bool NumericInput::was_missing_in_training(std::string_view text) const {
@@ -282,7 +309,8 @@ Encoder Encoder::plain(std::size_t features, std::size_t targets) {
 
 bool Encoder::is_plain() const {
   Encoder without_medians = *this;
-  without_medians.header_.format.prefers_decimal_comma = false;  // Only a hint.
+  without_medians.header_.format.prefers_decimal_comma = false;  // Only hints.
+  without_medians.header_.delimiter.reset();
   for (EncodedColumn& column : without_medians.columns_) {
     if (auto* const number = std::get_if<NumericInput>(&column.input)) {
       number->median.reset();
@@ -293,13 +321,10 @@ bool Encoder::is_plain() const {
 
 void Encoder::name_columns(Table& table) const {
   if (table.has_header && header_.has_header) {
-    for (Column& column : table.columns) {
-      if (const std::string plain(unescape_formula(column.name));
-          plain != column.name && std::ranges::contains(header_.names, plain) &&
-          !std::ranges::contains(header_.names, column.name) &&
-          !std::ranges::contains(table.columns, plain, &Column::name)) {
-        column.name = plain;
-      }
+    std::vector<std::string> names;
+    std::ranges::transform(table.columns, std::back_inserter(names), &Column::name);
+    for (std::size_t n = 0; std::string& name : match_names(std::move(names), header_.names)) {
+      table.columns[n++].name = std::move(name);
     }
     return;
   }

@@ -53,7 +53,15 @@ struct NumericInput {
   std::vector<double> codes{};
   /// The ascending marker_hash() of each such text. A model must not hold the cells themselves.
   std::vector<std::uint32_t> missing_markers{};
+  /// What the seconds of a date count. Models of versions 0.3 and 0.4 have kInstant.
+  enum class Clock : std::uint8_t {
+    kInstant,  ///< UTC, after subtracting any offset.
+    kLocal,    ///< The time as written.
+    kUtc,      ///< Likewise, and all training times stated the offset 0.
+  } clock = Clock::kLocal;
 
+  /// Returns the seconds of a date in the column's `text`, or nullopt if it has none.
+  [[nodiscard]] std::optional<double> date_seconds(std::string_view text) const;
   /// Returns the low 32 bits of the checksum() of the text's first TextPool::kPrefixBytes bytes.
   [[nodiscard]] static std::uint32_t marker_hash(std::string_view text);
   /// Returns whether the unparsable `text` was a missing value in training. If the model has no
@@ -81,8 +89,8 @@ struct CategoricalInput {
   [[nodiscard]] bool is_binary() const { return values.size() == 2 && !has_others; }
   /// Returns the index of the category `text`, or nullopt if it is unknown. Another spelling also
   /// counts if it matches only one category: the same number, or among at most 256 categories the
-  /// same text in another ASCII case, with 1 and 0 for true and false. So does the escaped text
-  /// that csv_field() writes for a category.
+  /// same text in another ASCII case, with 1 and 0 for true and false. So do the escaped text
+  /// that csv_field() writes for a category, and another Unicode form.
   [[nodiscard]] std::optional<std::size_t> find(std::string_view text) const;
 
   friend bool operator==(const CategoricalInput& a, const CategoricalInput& b) {
@@ -126,11 +134,24 @@ struct Header {
   TextFormat format{};                  ///< How the training data was parsed.
   std::map<std::string, Unit> units{};  ///< The units of numeric columns, by column name.
   std::string weight{};                 ///< The name of the sample weight column, or empty.
-  /// The numeric columns that had decimal points, although their file had decimal commas.
-  std::set<std::string> point_columns{};
+  /// By column name, the uses that had thousands, or another decimal separator than decimal().
+  std::map<std::string, Separators> separators{};
+  /// The Table::delimiter of training, if any number had a comma or a separator of thousands.
+  std::optional<char> delimiter{};
+  /// Whether training normalised strings to NFC, which versions 0.3 and 0.4 did not.
+  bool is_normalized = true;
   bool has_empty_rows = false;  ///< Whether a labelled training row had no feature value at all.
 
-  /// Returns the options for reading a model's input. `given` overrides the stored format.
+  /// Returns the decimal separator of the training table.
+  [[nodiscard]] char decimal() const {
+    return format.decimal.value_or(format.prefers_decimal_comma ? ',' : '.');
+  }
+  [[nodiscard]] Separators separators_of(const std::string& column) const;
+  /// Returns the decimal separator of a training column.
+  [[nodiscard]] char decimal_of(const std::string& column) const;
+
+  /// Returns the options for reading a model's input. `given` overrides the stored format. The
+  /// stored decimal separator is left out, because read_feature() weighs it against the file.
   [[nodiscard]] ReadOptions read_options(ReadOptions given = {}) const;
 
   /// Returns the column names under which predictions are written. `unnamed` is the fallback name
@@ -199,7 +220,7 @@ class Encoder {
   /// Assigns the training column names to the columns of `table` by position. `table` may contain
   /// all training columns, all except the labels, or only the feature columns. Throws
   /// Error(kInvalidInput) for any other column count. If both `table` and the training table have a
-  /// header, only restores the names that csv_field() has escaped.
+  /// header, only respells the names that match_names() finds.
   void name_columns(Table& table) const;
 
   /// Encodes the given rows as a row-major [rows.size(), features()] matrix, matching columns by

@@ -17,7 +17,6 @@
 #include "table/encode/compact_row.h"
 #include "table/encode/encoder.h"
 #include "table/profile/value_counts.h"
-#include "table/read/source/decimal_separator.h"
 
 namespace gradmill::table {
 namespace {
@@ -183,13 +182,16 @@ NumericInput date_input(const Column& column,
   const std::string_view format = summary.date_format;
   std::map<double, std::uint64_t> rows_by_time;
   std::uint64_t words = 0;
+  bool is_utc = true;
   for (const ValueCount& entry : counts.values) {
-    const std::optional<double> time = parse_date_seconds(column.format_cell(entry.value), format);
-    (time ? rows_by_time[*time] : words) += entry.rows;
+    const std::optional<DateTime> time = parse_date(column.format_cell(entry.value), format);
+    (time ? rows_by_time[time->local] : words) += entry.rows;
+    is_utc = is_utc && (!time || time->offset == 0);
   }
   const Counts seconds(rows_by_time.begin(), rows_by_time.end());
   NumericInput input = number_input(seconds, counts.missing + words, options);
   input.date_format = format;
+  input.clock = is_utc ? NumericInput::Clock::kUtc : NumericInput::Clock::kLocal;
   input.allows_invalid_text = !summary.invalid_example.empty();
   input.periods = periods_of(seconds);
   if (options.is_compact) {
@@ -325,7 +327,7 @@ std::vector<std::uint32_t> missing_markers_of(const Column& column, const Numeri
   } else {  // After normalize_dates(), only the pool has the invalid dates.
     for (std::uint32_t n = 0; n < column.texts.size(); ++n) {
       if (const std::string_view text = column.texts.prefix(n);
-          text != column.name && !parse_date_seconds(text, input.date_format)) {
+          text != column.name && !parse_date(text, input.date_format)) {
         rows_and_hashes.emplace_back(1, NumericInput::marker_hash(text));
       }
     }
@@ -350,6 +352,14 @@ bool has_empty_row(const Table& table, const Schema& schema) {
     return schema.targets.empty() || !table.columns[schema.targets.front()].cells[row].is_missing();
   };
   return std::ranges::any_of(std::views::iota(0UZ, table.rows()), is_empty);
+}
+
+/// Records the separators of a column, unless the table's decimal separator implies them.
+void add_separators(const ColumnSummary& column, Header& header) {
+  const Separators& used = column.separators;
+  if (used.of_thousands() != 0 || used.of(other_separator(header.decimal())) == Use::kDecimals) {
+    header.separators[column.name] = used;
+  }
 }
 
 /// Counts the feature columns of `type` with at least `values` distinct values. Never returns 0.
@@ -395,9 +405,9 @@ Encoder Encoder::fitted(const Table& table,
         !schema.columns[n].unit.symbol.empty()) {
       header.units[whole.name] = schema.columns[n].unit;
     }
-    if (table.format.prefers_decimal_comma && schema.columns[n].is_used &&
-        schema.columns[n].type == ColumnType::kNumber && has_decimal_points(whole)) {
-      header.point_columns.insert(whole.name);
+    if (schema.is_feature(n) || schema.weight == n ||
+        (schema.columns[n].is_used && !schema.has_classes())) {
+      add_separators(schema.columns[n], header);
     }
     if (table.has_header && schema.columns[n].type == ColumnType::kIdentifier &&
         !schema.columns[n].is_used) {
@@ -425,14 +435,16 @@ Encoder Encoder::fitted(const Table& table,
     }
     if (options.frequencies && options.finds_codes && input.date_format.empty() &&
         has_only_integers(counts)) {
-      input.codes = complete_codes(
-          counts, options.frequencies(n), table.format.prefers_decimal_comma ? ',' : '.');
+      input.codes = complete_codes(counts, options.frequencies(n), header.decimal_of(whole.name));
     }
     if (input.codes.size() > codes_left) {
       input.codes.clear();
     }
     codes_left -= input.codes.size();
     columns.push_back({whole.name, std::move(input)});
+  }
+  if (header.decimal() == ',' || !header.separators.empty()) {
+    header.delimiter = table.delimiter;
   }
   return {std::move(header), std::move(columns), options.is_compact};
 }

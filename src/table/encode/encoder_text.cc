@@ -17,6 +17,16 @@ namespace {
 
 using nlohmann::ordered_json;
 
+constexpr std::array<std::string_view, 3> kClockNames = {"instant", "local", "utc"};
+constexpr std::array<std::string_view, 3> kUseNames = {"unknown", "decimals", "thousands"};
+
+template <class Enum>
+Enum named_value(std::span<const std::string_view> names, const std::string& name) {
+  const auto found = std::ranges::find(names, name);
+  require_input(found != names.end(), "the model's encoder is corrupt");
+  return static_cast<Enum>(found - names.begin());
+}
+
 ordered_json in_json(const NumericInput& input) {
   ordered_json json = {{"type", input.date_format.empty() ? "number" : "date"},
                        {"mean", input.mean},
@@ -28,6 +38,9 @@ ordered_json in_json(const NumericInput& input) {
                        {"periods", input.periods},
                        {"bent", input.is_clipped},
                        {"words", input.allows_invalid_text}};
+  if (!input.date_format.empty()) {
+    json["clock"] = kClockNames.at(std::to_underlying(input.clock));
+  }
   if (!input.codes.empty()) {
     json["codes"] = input.codes;
   }
@@ -139,7 +152,9 @@ decltype(EncodedColumn::input) input_from(const nlohmann::json& json) {
       .is_clipped = json.at("bent").get<bool>(),
       .allows_invalid_text = json.at("words").get<bool>(),
       .codes = json.value("codes", std::vector<double>()),
-      .missing_markers = json.value("missing_markers", std::vector<std::uint32_t>())};
+      .missing_markers = json.value("missing_markers", std::vector<std::uint32_t>()),
+      .clock = named_value<NumericInput::Clock>(
+          kClockNames, json.value("clock", json.at("type") == "date" ? "instant" : "local"))};
 }
 
 /// Rejects deeply nested JSON, which would use excessive memory. This is a separate pass that
@@ -181,8 +196,15 @@ std::string Encoder::text() const {
   if (header_.format != TextFormat()) {
     all["text_format"] = in_json(header_.format);
   }
-  if (!header_.point_columns.empty()) {
-    all["point_columns"] = header_.point_columns;
+  for (const auto& [name, used] : header_.separators) {
+    all["separators"][name] = {{"point", kUseNames.at(std::to_underlying(used.point))},
+                               {"comma", kUseNames.at(std::to_underlying(used.comma))}};
+  }
+  if (header_.delimiter) {
+    all["found_delimiter"] = std::string(*header_.delimiter == 0 ? 0 : 1, *header_.delimiter);
+  }
+  if (header_.is_normalized) {
+    all["nfc"] = true;
   }
   if (header_.has_empty_rows) {
     all["empty_rows"] = true;
@@ -209,7 +231,17 @@ Encoder Encoder::from_text(std::string_view text) {
       header.units[name] = {unit.at("symbol").get<std::string>(),
                             unit.at("decimal_comma").get<bool>() ? ',' : '.'};
     }
-    header.point_columns = all.value("point_columns", header.point_columns);
+    for (const std::string& name : all.value("point_columns", std::vector<std::string>())) {
+      header.separators[name].point = Use::kDecimals;  // Formats 6 and 7 have only these.
+    }
+    for (const auto& [name, used] : all.value("separators", nlohmann::json::object_t())) {
+      header.separators[name] = {named_value<Use>(kUseNames, used.at("point")),
+                                 named_value<Use>(kUseNames, used.at("comma"))};
+    }
+    if (all.contains("found_delimiter")) {
+      header.delimiter = all.at("found_delimiter").get<std::string>()[0];
+    }
+    header.is_normalized = all.value("nfc", false);
     header.has_empty_rows = all.value("empty_rows", false);
     header.identifiers = all.value("identifiers", header.identifiers);
     header.weight = all.value("sample_weight", "");

@@ -9,12 +9,14 @@
 #include "base/formats/text.h"
 #include "base/number.h"
 #include "gradmill/options.h"
+#include "table/cell_text.h"
 #include "table/date_text.h"
 #include "table/profile/column_typing.h"
-#include "table/read/source/decimal_separator.h"
 
 namespace gradmill::table {
 namespace {
+
+constexpr std::size_t kListsMax = 32;  // Of distinct answers to a multiple-choice question.
 
 class ColumnProfiler {
  public:
@@ -22,13 +24,13 @@ class ColumnProfiler {
                  ColumnRole role,
                  std::optional<ColumnType> type,
                  const SchemaOptions& options,
-                 char decimal)
+                 const ColumnNotation& notation)
       : column_(column),
         role_(role),
         type_(type),
         options_(options),
         counts_(count_values(column)),
-        decimal_(decimal) {}
+        notation_(notation) {}
 
   ColumnProfile profile() {
     if (role_ == ColumnRole::kLabel) {
@@ -38,10 +40,16 @@ class ColumnProfiler {
         (role_ != ColumnRole::kMeasurement && type_ && holds_names(*type_))) {
       read_as_codes();
     } else if (!read_given_dates() && !(role_ == ColumnRole::kLabel && options_.task)) {
+      read_separators();
       read_quantities();
       detect_codes();
     }
     const ColumnType type = type_ ? *type_ : inferred_type();
+    if (role_ == ColumnRole::kFeature && !type_ && !is_identifier_name(column_.name) &&
+        (type == ColumnType::kIdentifier ||
+         (type == ColumnType::kText && 2 * counts_.numbers >= counts_.values.size()))) {
+      check_unread_numbers();
+    }
     if (role_ == ColumnRole::kFeature && !profile_.has_codes && holds_names(type)) {
       read_as_codes();
     }
@@ -50,8 +58,13 @@ class ColumnProfiler {
     }
     profile_.summary = summarize_column(column_, counts_, type, date_format_);
     profile_.summary.unit = unit_;
+    if (type == ColumnType::kNumber && !profile_.has_codes) {
+      profile_.summary.separators = notation_.choice.separators;
+    }
+    column_.date_format = profile_.summary.date_format;
     profile_.stats = compute_value_stats(counts_);
-    if (type == ColumnType::kDate && !type_ && role_ != ColumnRole::kGroup) {
+    if (type == ColumnType::kDate && date_format_.empty() &&
+        (role_ == ColumnRole::kFeature || role_ == ColumnRole::kMeasurement)) {
       check_date_order();
     }
     return std::move(profile_);
@@ -124,35 +137,61 @@ class ColumnProfiler {
     return !date_format_.empty();
   }
 
+  void read_separators() {
+    const SeparatorChoice& choice = notation_.choice;
+    if (choice.may_be_lists && !type_ && role_ != ColumnRole::kMeasurement && counts_.numbers > 0 &&
+        repeats() && counts_.values.size() <= kListsMax) {
+      read_as_codes();
+      type_ = ColumnType::kCategory;
+    } else if (apply_separators(column_, choice.separators, notation_.missing)) {
+      counts_ = count_values(column_);
+    }
+  }
+
   void read_quantities() {
+    if (profile_.has_codes) {
+      return;
+    }
     if (!type_ && is_identifier_name(column_.name)) {
       return;
     }
     if (const std::optional<std::string> symbol = find_unit(column_, counts_, profile_.warnings)) {
-      unit_ = {*symbol, decimal_};
-      unit_.decimal = parse_quantities(column_, unit_);
+      unit_ = {*symbol, decimal()};
+      parse_quantities(column_, unit_, notation_.missing);
       counts_ = count_values(column_);
       profile_.notes.push_back(
           about("numbers_with_unit",
-                "is read as numbers with the unit " + formats::in_quotes(*symbol),
+                symbol->starts_with('-')
+                    ? "is read as numbers, which are negative if they end in " + symbol->substr(1)
+                    : "is read as numbers with the unit " + formats::in_quotes(*symbol),
                 type_ || role_ == ColumnRole::kMeasurement ? Remedy() : override_to(false)));
       type_ = ColumnType::kNumber;
-      check_quantity_decimal();
     }
   }
 
-  void check_quantity_decimal() {
-    std::set<Vote> votes;
-    for (std::uint32_t n = 0; n < column_.texts.size(); ++n) {
-      if (const std::optional<Quantity> parts = split_quantity(column_.texts.prefix(n))) {
-        votes.insert(vote_of(parts->number));
-      }
+  /// Returns the separator with which the column's ambiguous numbers are read.
+  [[nodiscard]] char decimal() const {
+    const Separators& used = notation_.choice.separators;
+    if (const char thousands = used.of_thousands(); thousands != 0) {
+      return other_separator(thousands);
     }
-    // 950 km beside 1.000 km.
-    if (unit_.decimal == '.' && votes == std::set{Vote::kInteger, Vote::kAmbiguousPoint}) {
-      profile_.warnings.push_back(about("ambiguous_decimal",
-                                        "has numbers like 1.234, which are read as fractions",
-                                        {"decimal", ",", "use {} if that is wrong"}));
+    return used.point == used.comma ? notation_.decimal : used.point == Use::kDecimals ? '.' : ',';
+  }
+
+  /// A column that is dropped as an identifier must not be a measurement.
+  void check_unread_numbers() {
+    if (const std::optional<std::string> text = find_unread_number(column_, counts_)) {
+      const bool has_numbers = 2 * counts_.numbers >= counts_.values.size();
+      profile_.ambiguity = about(
+          "unread_numbers",
+          fmt::format("could hold numbers or identifiers, because values such as {} are not plain "
+                      "numbers; correct them",
+                      formats::in_quotes(*text)),
+          has_numbers
+              ? Remedy{"as",
+                       join_list({column_.name + "=number"}),
+                       "or use {} to treat them as missing, or ignore the column"}
+              : Remedy{"ignore", join_list({column_.name}), "or use {} to exclude the column"});
     }
   }
 
@@ -219,9 +258,16 @@ class ColumnProfiler {
       error.option = "as";
       throw invalid_input(error);
     }
+    const bool has_classes = role_ == ColumnRole::kLabel && (options_.task || profile_.has_codes);
+    if (!has_classes && role_ != ColumnRole::kGroup) {
+      profile_.ambiguity = notation_.choice.ambiguity;
+      if (notation_.choice.warning) {
+        profile_.warnings.push_back(*notation_.choice.warning);
+      }
+    }
     std::set<std::string> signs = number_signs(column_);
     if (signs.size() == 1 && unit_.symbol.empty()) {
-      unit_ = {*signs.begin(), decimal_};
+      unit_ = {*signs.begin(), decimal()};
     }
     if (unit_.symbol == "%") {
       check_percentages();
@@ -255,14 +301,20 @@ class ColumnProfiler {
     const std::string& format = profile_.summary.date_format;
     if (const auto example =
             find_ambiguous_date(distinct_text_prefixes(column_, counts_), format)) {
-      profile_.warnings.push_back(
+      const std::string other = swapped_date_format(format).value();
+      const auto day = [&](const std::string& order) {
+        return iso_text(parse_date_as(*example, order).value()).substr(0, 10);
+      };
+      profile_.ambiguity =
           about("ambiguous_dates",
-                fmt::format("has ambiguous dates; {} is read {} first",
-                            *example,
-                            format.starts_with("%d") ? "day" : "month"),
+                fmt::format("has {}, which could be {} or {}",
+                            formats::in_quotes(*example),
+                            day(format),
+                            day(other)),
                 {"date_format",
-                 swapped_date_format(format.substr(0, format.find_first_of(" T"))),
-                 "use {} if that is wrong"}));
+                 std::string(date_part(format)),
+                 fmt::format("use {{}} for the first reading, or {} as its value for the second",
+                             date_part(other))});
     }
   }
 
@@ -273,7 +325,7 @@ class ColumnProfiler {
   ValueCounts counts_;
   std::string date_format_;  // Empty unless the user's format applies.
   Unit unit_;
-  char decimal_;
+  const ColumnNotation& notation_;
   ColumnProfile profile_;
 };
 
@@ -283,8 +335,8 @@ ColumnProfile profile_column(Column& column,
                              ColumnRole role,
                              std::optional<ColumnType> type,
                              const SchemaOptions& options,
-                             char decimal) {
-  return ColumnProfiler(column, role, type, options, decimal).profile();
+                             const ColumnNotation& notation) {
+  return ColumnProfiler(column, role, type, options, notation).profile();
 }
 
 }  // namespace gradmill::table

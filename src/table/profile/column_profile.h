@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "table/profile/schema.h"
+#include "table/profile/separator_choice.h"
 
 namespace gradmill::table {
 
@@ -15,22 +16,29 @@ enum class ColumnRole {
   kMeasurement,  ///< A regression target, a time or a weight: its numbers are never codes.
 };
 
+/// What the whole table says about the numbers of a column.
+struct ColumnNotation {
+  const SeparatorChoice& choice;
+  char decimal;                     ///< That of the table.
+  std::span<const double> missing;  ///< See na_numbers().
+};
+
 struct ColumnProfile {
   ColumnSummary summary;
   ValueStats stats;
   bool has_codes = false;  ///< Whether the column's numbers are names rather than quantities.
   Diagnostics notes;
   Diagnostics warnings;
+  std::optional<Diagnostic> ambiguity;  ///< The error to throw unless the column is ignored.
 };
 
 /// Infers the type of `column`, unless `type` is set, and converts its cells to that type. A
 /// label's numbers stay numbers unless they are codes, because the task is not yet known. Throws
-/// Error(kInvalidInput) if `type` is kNumber and most values are not numbers. `decimal` is the
-/// decimal separator of the table.
+/// Error(kInvalidInput) if `type` is kNumber and most values are not numbers.
 [[nodiscard]] ColumnProfile profile_column(Column& column,
                                            ColumnRole role,
                                            std::optional<ColumnType> type,
                                            const SchemaOptions& options,
-                                           char decimal);
+                                           const ColumnNotation& notation);
 
 }  // namespace gradmill::table

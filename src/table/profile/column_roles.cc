@@ -10,6 +10,7 @@
 #include "base/number.h"
 #include "gradmill/options.h"
 #include "table/text_input.h"
+#include "table/unicode.h"
 
 namespace gradmill::table {
 namespace {
@@ -104,8 +105,9 @@ Diagnostic note_ignored(const ColumnSummary& column, std::size_t& constants, Sch
 }  // namespace
 
 std::size_t find_column(const Table& table, const std::string& name, const char* option) {
+  const std::string normalized = normalized_text(name);
   for (std::size_t n = 0; n < table.columns.size(); ++n) {
-    if (table.columns[n].name == name) {
+    if (table.columns[n].name == name || table.columns[n].name == normalized) {
       return n;
     }
   }
@@ -198,7 +200,8 @@ void find_split(const Table& table, const SchemaOptions& options, Schema& schema
         .code = "invalid_option",
         .option = "time",
         .column = column.name,
-        .message = "column " + formats::in_quotes(column.name) + " must contain dates or numbers"});
+        .message = "column " + formats::in_quotes(column.name) + " must contain dates or numbers",
+        .remedy = {.option = "date_format", .advice = "describe its dates with {}"}});
   }
   if (column.type == ColumnType::kIdentifier) {  // Consecutive time steps look like row numbers.
     column.type = ColumnType::kNumber;

@@ -8,6 +8,8 @@
 #include <set>
 #include <utility>
 
+#include "base/number_text.h"
+#include "table/cell_text.h"
 #include "table/date_text.h"
 #include "table/text_input.h"
 #include "table/words.h"
@@ -76,7 +78,7 @@ bool has_dates(const Column& column, const ValueCounts& counts) {
   std::uint64_t invalid_values = 0;
   std::uint64_t rows = 0;
   for (const ValueCount& entry : counts.values) {
-    if (!parse_date_seconds(column.format_cell(entry.value), *format)) {
+    if (!parse_date(column.format_cell(entry.value), *format)) {
       ++invalid_values;
       rows += entry.rows;
     }
@@ -102,7 +104,7 @@ void add_dates(const Column& column, const ValueCounts& counts, ColumnSummary& s
   std::optional<std::pair<double, double>> range;
   for (const ValueCount& entry : counts.values) {
     const std::string text = column.format_cell(entry.value);
-    const std::optional<double> seconds = parse_date_seconds(text, summary.date_format);
+    const auto seconds = parse_date(text, summary.date_format).transform(&DateTime::instant);
     if (!seconds) {
       summary.missing += entry.rows;
       --summary.values;
@@ -131,6 +133,32 @@ bool is_typical_range(const ValueCounts& counts, std::size_t low, std::size_t hi
   }
   return low < high && 2 * (high + 1 - low) >= counts.numbers && rows >= kFewRows &&
          5 * inside >= 4 * rows;
+}
+
+/// See ValueStats::marker.
+Cell find_marker(const ValueCounts& counts) {
+  if (counts.numbers < kFewRows) {
+    return {};
+  }
+  const std::span<const ValueCount> numbers = std::span(counts.values).first(counts.numbers);
+  std::uint64_t rows = 0;
+  for (const ValueCount& entry : numbers) {
+    rows += entry.rows;
+  }
+  const double low = numbers[1].value.number();
+  const double high = numbers[numbers.size() - 2].value.number();
+  const auto stands_apart = [&](const ValueCount& entry, double gap) {
+    return entry.rows >= 5 && 100 * entry.rows >= rows && 4 * gap > high - low;
+  };
+  if (const double least = numbers.front().value.number();
+      least < 0 && stands_apart(numbers.front(), low - least)) {
+    return numbers.front().value;
+  }
+  const double largest = numbers.back().value.number();
+  return number_text(largest).find_first_not_of("9.") == std::string::npos &&
+                 stands_apart(numbers.back(), largest - high)
+             ? numbers.back().value
+             : Cell();
 }
 
 }  // namespace
@@ -164,14 +192,8 @@ ValueStats compute_value_stats(const ValueCounts& counts) {
           .first = counts.values.empty() ? Cell() : counts.values.front().value,
           .last = counts.values.empty() ? Cell() : counts.values.back().value,
           .has_only_integers = has_only_integers(counts),
-          .outlier = find_outlier(counts, kOutlierRanges)};
-}
-
-bool is_placeholder(std::string_view text) {
-  const std::string word = to_lower_ascii(std::string(text));
-  return word.find_first_not_of("-.*?:_") == std::string::npos || text == "None" || word == "na" ||
-         word == "n.a." || word == "n.d." || word == "missing" || word == "unknown" ||
-         word == "\u2013" || word == "\u2014";
+          .outlier = find_outlier(counts, kOutlierRanges),
+          .marker = find_marker(counts)};
 }
 
 bool is_identifier_name(const std::string& name) {

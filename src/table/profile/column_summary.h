@@ -9,6 +9,7 @@
 
 #include "table/profile/quantity.h"
 #include "table/profile/value_counts.h"
+#include "table/separators.h"
 #include "table/table.h"
 
 namespace gradmill::table {
@@ -55,8 +56,9 @@ struct ColumnSummary {
   std::string invalid_example{};
   /// The strptime(3) format of a date column.
   std::string date_format{};
-  Unit unit{};           ///< Of a numeric column. Its symbol is empty if it has none.
-  bool is_used = false;  ///< Whether training uses the column as a feature or a label.
+  Unit unit{};              ///< Of a numeric column. Its symbol is empty if it has none.
+  Separators separators{};  ///< Of a numeric column.
+  bool is_used = false;     ///< Whether training uses the column as a feature or a label.
 };
 
 /// Fixed-size statistics of a column. They are kept instead of the frequency of every distinct
@@ -73,6 +75,9 @@ struct ValueStats {
   /// A value of the column that is extreme enough to dominate standardisation, or a missing cell if
   /// the column has no such outlier.
   Cell outlier;
+  /// A frequent number at either end that seems to stand for a missing value, such as -200 among
+  /// positive numbers, or a missing cell.
+  Cell marker;
 };
 
 /// Finds an extreme outlier, such as the sentinel 999999, in a column's value counts. The
@@ -83,10 +88,6 @@ struct ValueStats {
 
 /// Reduces a column's value counts to fixed-size statistics.
 [[nodiscard]] ValueStats compute_value_stats(const ValueCounts& counts);
-
-/// Returns whether `text` is an informal missing-value marker. This applies only to numeric
-/// columns, because "unknown" can be a real category.
-[[nodiscard]] bool is_placeholder(std::string_view text);
 
 /// Returns whether `name` is typical of an ID column, such as id, user_id, PassengerId or index.
 [[nodiscard]] bool is_identifier_name(const std::string& name);

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <bit>
+#include <cctype>
 #include <cmath>
+#include <ranges>
 #include <unordered_map>
 #include <utility>
 
@@ -170,6 +172,15 @@ std::optional<std::string> find_unit(const Column& column,
       }
     }
   }
+  // Credits alone, as in 12 Cr, are crores.
+  const auto sides = values_by_unit | std::views::keys;
+  if (!sides.empty() && std::ranges::all_of(sides, is_ledger_side) &&
+      counts.values.size() - words >= kValuesMin) {
+    const auto is_credit = [](std::string_view side) { return is_same_unit(side, "CR"); };
+    if (counts.numbers > 0 || !std::ranges::all_of(sides, is_credit)) {
+      return std::string(std::ranges::any_of(sides, is_credit) ? kCreditUnit : kDebitUnit);
+    }
+  }
   // A capital alone may be a unit, such as kelvin, and a few values may be sizes, such as 4K.
   const auto is_magnitude = [](const auto& entry) {
     return entry.first.size() == 1 && std::string_view("KkMB").contains(entry.first);
@@ -219,6 +230,31 @@ std::set<std::string> number_signs(const Column& column) {
     }
   }
   return signs;
+}
+
+std::optional<std::string> find_unread_number(const Column& column, const ValueCounts& counts) {
+  const auto is_decimal = [](std::string_view text) {
+    const std::size_t first = text.find_first_of("0123456789");
+    const std::size_t end = text.find_last_of("0123456789") + 1;
+    constexpr std::size_t kDecorationMax = 8;
+    // A letter beside the digits makes a code, such as E11.9.
+    return first <= kDecorationMax && text.size() - end <= kDecorationMax &&
+           (first == 0 || std::isalpha(static_cast<unsigned char>(text[first - 1])) == 0) &&
+           text.substr(first, end - first).find_first_of(".,") != std::string_view::npos &&
+           is_numeric_field(text.substr(first, end - first));
+  };
+  std::size_t decimals = 0;
+  std::optional<std::string> unread;
+  for (const ValueCount& entry : counts.values) {
+    if (entry.value.is_number()) {
+      decimals += entry.value.number() == std::floor(entry.value.number()) ? 0U : 1U;
+      continue;
+    }
+    const std::string_view text = column.texts.prefix(entry.value.text());
+    decimals += is_decimal(text) ? 1U : 0U;
+    unread = unread.value_or(std::string(text));
+  }
+  return 2 * decimals > counts.values.size() ? unread : std::nullopt;
 }
 
 std::optional<std::string> match_date_format(const Column& column, const std::string& given) {

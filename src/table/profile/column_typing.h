@@ -41,6 +41,11 @@ struct MergedCodes {
 /// Returns the currency and percent signs of the numbers in `column`.
 [[nodiscard]] std::set<std::string> number_signs(const Column& column);
 
+/// Returns a string of `column` if most of its distinct values are fractions, or are so apart from
+/// a few characters around them, as <0.1 and 12.5* are.
+[[nodiscard]] std::optional<std::string> find_unread_number(const Column& column,
+                                                            const ValueCounts& counts);
+
 /// Returns the format in which `column` has dates: `given`, possibly followed by a time of day.
 [[nodiscard]] std::optional<std::string> match_date_format(const Column& column,
                                                            const std::string& given);

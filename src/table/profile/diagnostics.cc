@@ -141,7 +141,93 @@ void warn_about_degenerate_target(const ColumnSummary& label, Schema& schema) {
   }
 }
 
+/// Returns the option that makes `marker` a missing value, beside those that the table has.
+Remedy marker_remedy(const Table& table, const std::string& marker, std::string advice) {
+  std::vector<std::string> markers = table.format.na_values.value_or(std::vector<std::string>());
+  for (const Column& column : table.format.na_values ? std::span<const Column>() : table.columns) {
+    const TextPool& literals = column.spellings.literals();
+    for (std::uint32_t n = 0; n < literals.size(); ++n) {
+      if (const std::string text(formats::trimmed(literals.prefix(n)));
+          !text.empty() && is_missing_marker(text) && !std::ranges::contains(markers, text)) {
+        markers.push_back(text);
+      }
+    }
+  }
+  std::erase(markers, marker);
+  markers.insert(markers.begin(), marker);
+  return {"na_values", join_list(markers), std::move(advice)};
+}
+
+/// Warns about the first column of numbers with each ValueStats::marker. Returns whether the first
+/// label column has one.
+bool warn_about_markers(const Table& table, std::span<const ValueStats> stats, Schema& schema) {
+  std::vector<std::size_t> order =
+      schema.has_classes() ? std::vector<std::size_t>() : schema.targets;
+  for (std::size_t n = 0; n < stats.size(); ++n) {
+    if (schema.is_feature(n) && schema.columns[n].type == ColumnType::kNumber) {
+      order.push_back(n);
+    }
+  }
+  std::vector<Cell> reported = {Cell()};
+  for (const std::size_t n : order) {
+    if (std::ranges::contains(reported, stats[n].marker)) {
+      continue;
+    }
+    const Column& column = table.columns[n];
+    const std::string marker = column.format_cell(reported.emplace_back(stats[n].marker));
+    const auto rows = std::count(column.cells.begin(), column.cells.end(), stats[n].marker);
+    schema.warnings.push_back(
+        {.code = "missing_value_code",
+         .column = column.name,
+         .message =
+             fmt::format("column {} has {} in {:.0f}% of its rows, far from its other values",
+                         formats::in_quotes(column.name),
+                         marker,
+                         100 * static_cast<double>(rows) / static_cast<double>(table.rows())),
+         .remedy = marker_remedy(table, marker, "if it stands for a missing value, use {}")});
+  }
+  return !schema.has_classes() && !stats[schema.targets.front()].marker.is_missing();
+}
+
 }  // namespace
+
+void check_marker_class(const Table& table, const Schema& schema) {
+  const auto is_name = [](const ValueFrequency& label) { return !is_numeric_field(label.value); };
+  if (table.format.na_values || schema.task != Task::kClassification ||
+      !std::ranges::any_of(schema.classes, is_name)) {
+    return;
+  }
+  const Column& label = table.columns[schema.targets.front()];
+  std::map<std::string, std::uint64_t> rows_by_text;
+  for (std::size_t row = 0; row < table.rows() && label.spellings.literals().size() > 0; ++row) {
+    if (label.cells[row].is_missing()) {
+      ++rows_by_text[std::string(formats::trimmed(label.original_text(row)))];
+    }
+  }
+  const bool are_codes = std::ranges::all_of(schema.classes, [](const ValueFrequency& other) {
+    return other.value.size() >= 2 && other.value.size() <= 5 &&
+           other.value.find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZ") == std::string::npos;
+  });
+  for (const char* const marker : {"NA", "N/A", "n/a"}) {
+    if (const std::uint64_t rows = rows_by_text[marker];
+        rows >= kMinClassRows && (20 * rows >= table.rows() || are_codes)) {
+      throw invalid_input(Diagnostic{
+          .code = "ambiguous_missing",
+          .column = label.name,
+          .message = fmt::format(
+              "the label {} has {} in {:.0f}% of its rows, which could be a class or a missing "
+              "value",
+              formats::in_quotes(label.name),
+              formats::in_quotes(marker),
+              std::ceil(100 * static_cast<double>(rows) / static_cast<double>(table.rows()))),
+          .remedy = {
+              "na_values",
+              "",
+              fmt::format("use {{}} to make it a class, or {} as its value to skip these rows",
+                          marker_remedy(table, marker, "").value.value_or(marker))}});
+    }
+  }
+}
 
 void warn_about_classes(const Table& table, const ValueCounts& label_counts, Schema& schema) {
   const std::string& name = schema.columns[schema.targets.front()].name;
@@ -232,11 +318,14 @@ void add_data_warnings(const Table& table,
   const std::size_t target = schema.targets.front();
   const Column& label = table.columns[target];
   const bool has_classes = schema.task == Task::kClassification;
+  const bool has_marker = warn_about_markers(table, column_stats, schema);
   if (has_classes) {
     warn_about_classes(table, label_counts, schema);
   } else if (schema.target_classes.empty()) {
     warn_about_degenerate_target(schema.columns[target], schema);
-    warn_about_target_outlier(label, label_counts, schema);
+    if (!has_marker) {
+      warn_about_target_outlier(label, label_counts, schema);
+    }
   }
   std::uint64_t unlabelled = 0;
   for (std::size_t row = 0; row < schema.rows; ++row) {

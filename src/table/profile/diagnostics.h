@@ -12,6 +12,10 @@ namespace gradmill::table {
 /// Throws Error(kInvalidInput) if the label has 100,000 or more classes.
 void check_class_count(const Schema& schema);
 
+/// Throws Error(kInvalidInput) if a label column of names has a frequent NA, which could be a
+/// class.
+void check_marker_class(const Table& table, const Schema& schema);
+
 /// Appends to schema.warnings the data problems that would silently produce a poor model, such as
 /// label leakage or very rare classes, and sets schema.total and schema.suspects_leak.
 /// `column_stats` has one entry per column; `label_counts` describes the first label column.

@@ -12,7 +12,9 @@ std::optional<double> number_at(const Column& column,
                                 const std::string& date_format) {
   const Cell cell = column.cells[row];
   if (!date_format.empty() && !cell.is_missing()) {
-    return parse_date_or_iso(column.format_cell(cell), date_format);
+    return parse_date(column.format_cell(cell), date_format).transform([](const DateTime& time) {
+      return time.local;
+    });
   }
   return cell.is_number() && std::isfinite(cell.number()) ? std::optional(cell.number())
                                                           : std::nullopt;

@@ -75,8 +75,8 @@ std::vector<double> sampled_values(const Column& column,
     const auto [entry, is_new] =
         known.try_emplace(std::bit_cast<std::uint64_t>(cell), static_cast<double>(known.size()));
     if (is_new && is_ordered) {
-      entry->second =
-          parse_date_seconds(column.format_cell(cell), summary.date_format).value_or(NAN);
+      const auto time = parse_date(column.format_cell(cell), summary.date_format);
+      entry->second = time ? time->local : NAN;
     }
     values.push_back(entry->second);
   }

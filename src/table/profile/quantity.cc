@@ -7,7 +7,7 @@
 
 #include "base/formats/text.h"
 #include "table/cell_text.h"
-#include "table/read/source/decimal_separator.h"
+#include "table/separators.h"
 #include "table/text_input.h"
 
 namespace gradmill::table {
@@ -40,7 +40,15 @@ bool is_unit_symbol(std::string_view text) {
          word.find_first_of("0123456789:_@+-()") == std::string_view::npos;
 }
 
+bool is_ledger_sign(std::string_view symbol) {
+  return symbol == kCreditUnit || symbol == kDebitUnit;
+}
+
 }  // namespace
+
+bool is_ledger_side(std::string_view symbol) {
+  return is_same_unit(symbol, "CR") || is_same_unit(symbol, "DR");
+}
 
 std::optional<Quantity> split_quantity(std::string_view text) {
   const auto* const currency = std::ranges::find_if(
@@ -67,36 +75,44 @@ bool is_same_unit(std::string_view a, std::string_view b) {
   return normalized(a) == normalized(b);
 }
 
-char parse_quantities(Column& column, const Unit& unit) {
-  std::vector<std::string_view> numbers(column.texts.size());
-  std::vector<std::string_view> suffixes(numbers.size(), unit.symbol == "%" ? "%" : "");
-  std::ptrdiff_t comma_lead = 0;
-  std::ptrdiff_t ambiguous = 0;
-  for (std::uint32_t n = 0; n < numbers.size(); ++n) {
-    const std::optional<Quantity> parts = split_quantity(column.texts.prefix(n));
-    if (parts && unit.symbol == kMagnitudeUnit) {
-      suffixes[n] = magnitude_exponent(parts->symbol);
-    }
-    if (parts && (is_same_unit(parts->symbol, unit.symbol) || suffixes[n].starts_with('e'))) {
-      numbers[n] = parts->number;
-      const Vote vote = vote_of(parts->number);
-      comma_lead += vote == Vote::kComma ? 1 : vote == Vote::kPoint ? -1 : 0;
-      ambiguous += vote == Vote::kAmbiguousPoint || vote == Vote::kAmbiguousComma ? 1 : 0;
-    }
+std::optional<Quantity> split_quantity(std::string_view text, const Unit& unit) {
+  const std::optional<Quantity> parts = unit.symbol.empty() ? std::nullopt : split_quantity(text);
+  const bool has_unit =
+      parts && (unit.symbol == kMagnitudeUnit ? !magnitude_exponent(parts->symbol).empty()
+                : is_ledger_sign(unit.symbol) ? is_ledger_side(parts->symbol)
+                                              : is_same_unit(parts->symbol, unit.symbol));
+  return has_unit ? parts : std::nullopt;
+}
+
+std::optional<double> quantity_value(const Quantity& quantity, const Unit& unit, char decimal) {
+  const std::string number =
+      std::string(quantity.number)
+          .append(unit.symbol == kMagnitudeUnit ? magnitude_exponent(quantity.symbol)
+                  : unit.symbol == "%"          ? "%"
+                                                : "");
+  const std::optional<double> value = parse_formatted_number(number, decimal).or_else([&] {
+    return parse_formatted_number(number, other_separator(decimal));
+  });
+  if (!value || !std::isfinite(*value)) {
+    return std::nullopt;
   }
-  // A typo must not rescale the other values.
-  const char decimal = 30 * std::abs(comma_lead) <= ambiguous ? unit.decimal
-                       : comma_lead > 0                       ? ','
-                                                              : '.';
-  std::vector<Cell> parsed(numbers.size());
-  for (std::uint32_t n = 0; n < numbers.size(); ++n) {
+  const bool is_negative =
+      is_ledger_sign(unit.symbol) && is_same_unit(quantity.symbol, unit.symbol.substr(1));
+  return is_negative ? 0 - *value : *value;
+}
+
+void parse_quantities(Column& column, const Unit& unit, std::span<const double> missing) {
+  std::vector<Cell> parsed(column.texts.size());
+  for (std::uint32_t n = 0; n < parsed.size(); ++n) {
+    const std::optional<Quantity> parts = split_quantity(column.texts.prefix(n), unit);
     const std::optional<double> value =
-        parse_formatted_number(std::string(numbers[n]).append(suffixes[n]), decimal);
-    parsed[n] = value && std::isfinite(*value) ? Cell::of_number(*value) : Cell::of_text(n);
+        parts ? quantity_value(*parts, unit, unit.decimal) : std::nullopt;
+    parsed[n] = !value                                   ? Cell::of_text(n)
+                : std::ranges::contains(missing, *value) ? Cell()
+                                                         : Cell::of_number(*value);
   }
   column.reinterpret(
       [&](Cell cell, std::size_t /*row*/) { return cell.is_text() ? parsed[cell.text()] : cell; });
-  return decimal;
 }
 
 }  // namespace gradmill::table

@@ -19,6 +19,12 @@ struct Unit {
 
 /// The Unit::symbol of plain numbers that are abbreviated, such as 950, 12K and 1.2M.
 inline constexpr std::string_view kMagnitudeUnit = "K/M/B";
+/// Those of a ledger's amounts, in which the suffix CR or DR marks the negative ones.
+inline constexpr std::string_view kCreditUnit = "-CR";
+inline constexpr std::string_view kDebitUnit = "-DR";
+
+/// Returns whether `symbol` is CR or DR, in any case.
+[[nodiscard]] bool is_ledger_side(std::string_view symbol);
 
 /// The parts of a text such as "1.5 kg", "12%" or "USD 20".
 struct Quantity {
@@ -34,8 +40,17 @@ struct Quantity {
 /// "years". A leading m differs from M, and b from B.
 [[nodiscard]] bool is_same_unit(std::string_view a, std::string_view b);
 
-/// Replaces the strings of `column` that are numbers in `unit` with these numbers. Returns the
-/// decimal separator that it used: the one that most of them imply, or else that of `unit`.
-char parse_quantities(Column& column, const Unit& unit);
+/// Like split_quantity(), but returns nullopt unless `text` has `unit`.
+[[nodiscard]] std::optional<Quantity> split_quantity(std::string_view text, const Unit& unit);
+
+/// Returns the finite value of a quantity in `unit`, if it has one. `decimal` decides only if its
+/// number is ambiguous.
+[[nodiscard]] std::optional<double> quantity_value(const Quantity& quantity,
+                                                   const Unit& unit,
+                                                   char decimal);
+
+/// Replaces the strings of `column` that are numbers in `unit` with these numbers, or with missing
+/// values if they are among `missing`.
+void parse_quantities(Column& column, const Unit& unit, std::span<const double> missing = {});
 
 }  // namespace gradmill::table

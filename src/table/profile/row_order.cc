@@ -7,6 +7,9 @@
 #include <numeric>
 #include <span>
 
+#include "base/checksum.h"
+#include "table/date_text.h"
+
 namespace gradmill::table {
 namespace {
 
@@ -20,16 +23,44 @@ std::uint64_t mixed(std::uint64_t value) {
 
 constexpr std::size_t kHashedRows = 4096;  // Rows whose hashes stay in the processor's cache.
 
+/// Hashes the cells of a column. A date has one hash in all notations: that of its ISO 8601 text.
+class CellKeys {
+ public:
+  explicit CellKeys(const Column& column) : column_(&column), of_texts_(column.texts.size()) {
+    for (std::uint32_t n = 0; n < of_texts_.size(); ++n) {
+      of_texts_[n] = date_key(column.texts.prefix(n)).value_or(column.texts.key(n));
+    }
+  }
+
+  [[nodiscard]] std::uint64_t operator[](std::size_t row) const {
+    const Cell cell = column_->cells[row];
+    if (cell.is_text()) {
+      return of_texts_[cell.text()];
+    }
+    const auto bits = std::bit_cast<std::uint64_t>(cell);
+    return cell.is_missing() || column_->date_format.empty()
+               ? bits
+               : date_key(column_->format_cell(cell)).value_or(bits);
+  }
+
+ private:
+  [[nodiscard]] std::optional<std::uint64_t> date_key(std::string_view text) const {
+    const std::string& format = column_->date_format;
+    const std::optional<DateTime> time = format.empty() ? std::nullopt : parse_date(text, format);
+    return time ? std::optional(checksum(iso_text({time->local}))) : std::nullopt;
+  }
+
+  const Column* column_;
+  std::vector<std::uint64_t> of_texts_;
+};
+
 /// Mixes the values of `columns` into `keys`, the hashes of the rows from `first` on.
-void add_to_keys(std::span<const Column* const> columns,
+void add_to_keys(std::span<const CellKeys> columns,
                  std::size_t first,
                  std::span<std::uint64_t> keys) {
-  for (const Column* const column : columns) {
+  for (const CellKeys& column : columns) {
     for (std::size_t n = 0; n < keys.size(); ++n) {
-      const Cell cell = column->cells[first + n];
-      const std::uint64_t of_cell =
-          cell.is_text() ? column->texts.key(cell.text()) : std::bit_cast<std::uint64_t>(cell);
-      keys[n] = mixed(keys[n] * 3 + of_cell);
+      keys[n] = mixed(keys[n] * 3 + column[first + n]);
     }
   }
 }
@@ -55,10 +86,10 @@ struct KeyedRow {
 }  // namespace
 
 std::vector<std::uint32_t> canonical_row_order(const Table& table, const Schema& schema) {
-  std::vector<const Column*> hashed;
+  std::vector<CellKeys> hashed;
   for (std::size_t n = 0; n < table.columns.size(); ++n) {
     if (schema.columns[n].is_used || schema.weight == n || schema.group == n || schema.time == n) {
-      hashed.push_back(&table.columns[n]);
+      hashed.emplace_back(table.columns[n]);
     }
   }
   const auto has_missing_label = [&](std::uint32_t row) {
@@ -96,10 +127,10 @@ std::vector<std::uint64_t> row_hashes(const Table& table, const std::vector<std:
   for (const Column& column : table.columns) {
     by_name.emplace(column.name, &column);
   }
-  std::vector<const Column*> hashed;
+  std::vector<CellKeys> hashed;
   for (const std::string& name : names) {
     if (const auto found = by_name.find(name); found != by_name.end()) {
-      hashed.push_back(found->second);
+      hashed.emplace_back(*found->second);
     }
   }
   std::vector<std::uint64_t> keys(table.rows());

@@ -46,6 +46,7 @@ class SchemaInference {
       schema_.classes = classes_of_column(schema_.targets.front());
     }
     check_class_count(schema_);
+    check_marker_class(table_, schema_);
     add_data_warnings(table_, column_stats_, label_counts_, schema_);
     warn_about_label_spellings(schema_);
     if (!options_.task) {
@@ -79,6 +80,10 @@ class SchemaInference {
     for (const std::string& name : options_.ignored) {
       ignored.insert(find_column(table_, name, "ignore"));
     }
+    const TableSeparators separators = find_separators(table_, options_);
+    table_.format.prefers_decimal_comma = separators.decimal == ',';
+    const std::vector<double> missing = na_numbers(table_.format);
+    std::vector<std::pair<std::size_t, Diagnostic>> ambiguities;
     bool uses_date_format = options_.date_format.empty();
     for (std::size_t n = 0; n < table_.columns.size(); ++n) {
       const bool is_target = std::ranges::contains(schema_.targets, n);
@@ -88,11 +93,12 @@ class SchemaInference {
           : is_target  ? ColumnRole::kLabel
           : n == group ? ColumnRole::kGroup
                        : ColumnRole::kFeature;
-      ColumnProfile profile = profile_column(table_.columns[n],
-                                             role,
-                                             types[n],
-                                             options_,
-                                             table_.format.prefers_decimal_comma ? ',' : '.');
+      ColumnProfile profile =
+          profile_column(table_.columns[n],
+                         role,
+                         types[n],
+                         options_,
+                         {separators.columns[n], separators.decimal.value_or('.'), missing});
       uses_date_format =
           uses_date_format || profile.summary.date_format.starts_with(options_.date_format);
       schema_.columns.push_back(std::move(profile.summary));
@@ -103,11 +109,44 @@ class SchemaInference {
       if (role != ColumnRole::kFeature || !ignored.contains(n)) {
         std::ranges::move(profile.notes, std::back_inserter(schema_.notes));
         std::ranges::move(profile.warnings, std::back_inserter(schema_.warnings));
+        if (profile.ambiguity) {
+          ambiguities.emplace_back(n, *std::move(profile.ambiguity));
+        }
       }
     }
     if (!uses_date_format) {
       throw unused_date_format(options_.date_format);
     }
+    for (const auto& [n, ambiguity] : ambiguities) {
+      if (!adopt_date_order(n)) {
+        throw invalid_input(ambiguity);
+      }
+    }
+  }
+
+  /// Gives an ambiguous date column the order of day and month that the others in its notation
+  /// prove. Returns false if they prove none.
+  bool adopt_date_order(std::size_t n) {
+    ColumnSummary& own = schema_.columns[n];
+    const std::optional<std::string> swapped = swapped_date_format(own.date_format);
+    if (!swapped) {
+      return false;
+    }
+    std::set<std::string> proven;
+    for (const Column& other : table_.columns) {
+      for (const std::string& format : {own.date_format, *swapped}) {
+        if (date_part(other.date_format) == date_part(format) &&
+            proves_date_order(distinct_text_prefixes(other, count_values(other)), format)) {
+          proven.insert(format);
+        }
+      }
+    }
+    if (proven.size() == 1) {
+      Column& column = table_.columns[n];
+      column.date_format = *proven.begin();
+      own = summarize_column(column, count_values(column), own.type, column.date_format);
+    }
+    return proven.size() == 1;
   }
 
   /// Returns the classes of label column `n`, as written. The column stays numeric unless that
@@ -252,6 +291,20 @@ class SchemaInference {
 
 }  // namespace
 
+TableSeparators find_separators(const Table& table, const SchemaOptions& options) {
+  std::set<std::string_view> excluded(options.ignored.begin(), options.ignored.end());
+  for (const auto& [name, type] : options.types) {
+    if (type != ColumnType::kNumber) {
+      excluded.insert(name);
+    }
+  }
+  return choose_separators(table, [&](std::size_t n) {
+    return excluded.empty() || !(excluded.contains(table.columns[n].name) ||
+                                 (excluded.contains(std::to_string(n + 1)) &&
+                                  find_column(table, std::to_string(n + 1), "") == n));
+  });
+}
+
 Schema infer_schema(Table& table, const SchemaOptions& options) {
   const SchemaOptions matched = with_expected_columns(table, options);
   Schema schema = SchemaInference(table, matched).find();
@@ -273,7 +326,7 @@ void normalize_dates(Table& table, const Schema& schema) {
       const std::string text = column.format_cell(cell);
       // An invalid date enters the pool too, where the encoder finds it.
       const Cell pooled = cell.is_missing() ? cell : Cell::of_text(column.texts.intern(text));
-      cell = parse_date_seconds(text, summary.date_format) ? pooled : Cell();
+      cell = parse_date(text, summary.date_format) ? pooled : Cell();
     }
     column.cells = Cells(cells);
   }

@@ -13,6 +13,7 @@
 
 #include "base/diagnostic.h"
 #include "table/profile/column_summary.h"
+#include "table/profile/separator_choice.h"
 #include "table/table.h"
 
 namespace gradmill::table {
@@ -94,11 +95,15 @@ struct Schema {
   }
 };
 
+/// Returns choose_separators() for the columns that `options` neither ignore nor declare as names.
+[[nodiscard]] TableSeparators find_separators(const Table& table, const SchemaOptions& options);
+
 /// Infers the schema of `table`, and converts its cells to their column's type: classes,
 /// categories, groups and texts as written, and quantities as numbers.
 ///
-/// Throws Error(kInvalidInput) if an option names an unknown column or contradicts the data, if the
-/// label has too many classes, or if no feature column remains.
+/// Throws Error(kInvalidInput) if an option names an unknown column or contradicts the data, if a
+/// column that is not ignored has two readings, if the label has too many classes, or if no feature
+/// column remains.
 [[nodiscard]] Schema infer_schema(Table& table, const SchemaOptions& options);
 
 /// Replaces unparsable values in the date feature columns of `table` with missing values, and

@@ -10,7 +10,7 @@ namespace gradmill::table {
 
 /// All but the columns.
 auto as_tuple(MaybeConst<Table> auto& table) {
-  return std::tie(table.has_header, table.file_ends, table.format);
+  return std::tie(table.has_header, table.file_ends, table.format, table.delimiter);
 }
 auto as_tuple(MaybeConst<ValueFrequency> auto& count) { return std::tie(count.value, count.rows); }
 auto as_tuple(MaybeConst<ColumnSummary> auto& column) {

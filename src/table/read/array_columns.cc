@@ -115,6 +115,9 @@ class ArrayReader {
     }
     std::vector<Column> columns =
         numbered_columns(bytes_expected_ / type_.bytes / array_.shape.front(), what_);
+    for (Column& column : columns) {
+      column.spellings.record_exact(0);
+    }
     if (array_.is_fortran_order) {
       for (std::size_t index = 0; index < columns.size(); ++index) {
         read_rows({&columns[fortran_column(index, array_.shape)], 1});

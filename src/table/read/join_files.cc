@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <ranges>
 #include <set>
 #include <utility>
 
@@ -10,6 +11,7 @@
 #include "base/error.h"
 #include "base/formats/text.h"
 #include "table/cell_text.h"
+#include "table/column_names.h"
 #include "table/read/source/names.h"
 
 namespace gradmill::table {
@@ -45,44 +47,21 @@ std::set<std::string> header_of(const FileTable& file) {
   return names;
 }
 
-/// Extracts the headers of the second and later files and, if there are any, of the first file. If
-/// there are none, as after split(1), the first file's header is detected later from all rows.
-void take_later_headers(std::span<FileTable> files, std::span<const std::string> expected) {
-  FileTable& first = files.front();
-  const bool has_header =
-      first.table.has_header || first_row_is_header(first.table, first.first_row, expected);
-  const std::set<std::string> names = header_of(first);
-  bool any_has_names = false;
-  for (FileTable& file : files.subspan(1)) {
-    const Fields& row = file.first_row;
-    std::size_t known = 0;
-    for (const std::string& field : header_of(file)) {
-      known += names.count(field);
-    }
-    const bool has_text = !row.empty() && !repeats_one_value(row) &&
-                          (has_header || first_row_is_header(file.table, row, expected)) &&
-                          std::none_of(row.begin(), row.end(), is_numeric_field);
-    const bool is_same = !row.empty() && (row == first.first_row || known == row.size());
-    const HeaderEvidence needed =
-        has_header && 2 * known > row.size() ? HeaderEvidence::kWeak : HeaderEvidence::kStrong;
-    if ((has_header && is_same) || (has_text && header_evidence(file.table) >= needed)) {
-      take_header(file);
-    }
-    any_has_names = any_has_names || file.table.has_header;
-  }
-  if (any_has_names && has_header && !first.table.has_header) {
-    take_header(first);
-  }
-}
-
 /// Reorders the columns of `file` to match `first`. Throws if their columns differ.
 void align_columns(FileTable& file, const FileTable& first) {
   std::vector<Column>& columns = file.table.columns;
   const std::vector<Column>& expected = first.table.columns;
   if (file.table.has_header && first.table.has_header) {
+    if (std::ranges::equal(columns, expected, {}, &Column::name, &Column::name)) {
+      return;
+    }
+    const auto names_of = [](const std::vector<Column>& all) {
+      return all | std::views::transform(&Column::name) | std::ranges::to<Fields>();
+    };
+    const Fields names = match_names(names_of(columns), names_of(expected));
     std::map<std::string, Column> by_name;
-    for (Column& column : columns) {
-      std::swap(by_name[column.name], column);
+    for (std::size_t n = 0; n < columns.size(); ++n) {
+      std::swap(by_name[names[n]], columns[n]);
     }
     columns.clear();
     for (const Column& column : expected) {
@@ -111,50 +90,47 @@ void align_columns(FileTable& file, const FileTable& first) {
   }
 }
 
-/// Appends the rows of `files` column by column, so at most one column is duplicated in memory.
-void append_rows(Table& table, std::span<FileTable> files) {
-  std::size_t rows = table.rows();
-  table.file_ends = {rows};
-  for (const FileTable& file : files) {
-    for (const BadRow& bad : file.table.bad_rows) {
-      table.bad_rows.push_back(
-          {static_cast<std::uint32_t>(rows + bad.row), file.name + ": " + bad.message});
-    }
-    rows += file.table.rows();
-    table.file_ends.push_back(rows);
-    table.notes.insert(table.notes.end(), file.table.notes.begin(), file.table.notes.end());
-    for (const auto& [code, count] : file.table.skipped_rows) {
-      table.skipped_rows[code] += count;
-    }
+/// Appends the rows of `file` column by column, so at most one column is duplicated in memory.
+void append_rows(Table& table, FileTable& file) {
+  const std::size_t rows = table.rows();
+  for (const BadRow& bad : file.table.bad_rows) {
+    table.bad_rows.push_back(
+        {static_cast<std::uint32_t>(rows + bad.row), file.name + ": " + bad.message});
+  }
+  table.file_ends.push_back(rows + file.table.rows());
+  table.notes.append_range(file.table.notes);
+  for (const auto& [code, count] : file.table.skipped_rows) {
+    table.skipped_rows[code] += count;
+  }
+  if (table.delimiter != file.table.delimiter) {
+    table.delimiter = Table::kSeveralDelimiters;
   }
   for (std::size_t n = 0; n < table.columns.size(); ++n) {
     Column& column = table.columns[n];
-    for (FileTable& file : files) {
-      const Column part = std::move(file.table.columns[n]);
-      if (&file == &files.front() || column.arrow_type != part.arrow_type) {
-        column.arrow_type = &file == &files.front() ? part.arrow_type : "";
-      }
-      column.spellings.append(part.spellings,
-                              [&](std::size_t row) { return column.cells.size() + row; });
-      std::vector<Cell> texts;
-      texts.reserve(part.texts.size());
-      for (std::uint32_t text = 0; text < part.texts.size(); ++text) {
-        texts.push_back(Cell::of_text(column.texts.intern(part.texts[text])));
-      }
-      append_replaced(column.cells, part.cells, texts);
+    const Column part = std::move(file.table.columns[n]);
+    if (table.file_ends.size() == 2 || column.arrow_type != part.arrow_type) {
+      column.arrow_type = table.file_ends.size() == 2 ? part.arrow_type : "";
     }
+    column.spellings.append(part.spellings, [rows](std::size_t row) { return rows + row; });
+    std::vector<Cell> texts;
+    texts.reserve(part.texts.size());
+    for (std::uint32_t text = 0; text < part.texts.size(); ++text) {
+      texts.push_back(Cell::of_text(column.texts.intern(part.texts[text])));
+    }
+    append_replaced(column.cells, part.cells, texts);
   }
 }
 
-/// Restores the leading all-missing rows of headerless files in the concatenated `table`.
-void restore_empty_rows(Table& table, std::span<const FileTable> files) {
-  if (std::ranges::none_of(files, &FileTable::empty_rows)) {
+/// Restores the leading all-missing rows of headerless files in the concatenated `table`. `files`
+/// has their number in each file.
+void restore_empty_rows(Table& table, std::span<const std::size_t> files) {
+  if (std::ranges::max(files) == 0) {
     return;
   }
   const auto restored = [&](const Cells& parsed) {
     std::vector<Cell> cells;
     for (std::size_t n = 0, row = 0; n < files.size(); ++n) {
-      cells.resize(cells.size() + files[n].empty_rows);
+      cells.resize(cells.size() + files[n]);
       for (; row < table.file_ends[n]; ++row) {
         cells.push_back(parsed[row]);
       }
@@ -162,9 +138,9 @@ void restore_empty_rows(Table& table, std::span<const FileTable> files) {
     return Cells(cells);
   };
   const auto new_row = [&](const std::size_t row) {
-    std::size_t added = files.front().empty_rows;
+    std::size_t added = files.front();
     for (std::size_t n = 1; n < files.size() && table.file_ends[n - 1] <= row; ++n) {
-      added += files[n].empty_rows;
+      added += files[n];
     }
     return row + added;
   };
@@ -176,7 +152,7 @@ void restore_empty_rows(Table& table, std::span<const FileTable> files) {
     bad.row = static_cast<std::uint32_t>(new_row(bad.row));
   }
   for (std::size_t n = 0, added = 0; n < files.size(); ++n) {
-    table.file_ends[n] += added += files[n].empty_rows;
+    table.file_ends[n] += added += files[n];
   }
 }
 
@@ -198,61 +174,87 @@ void drop_trailing_columns(Table& table, std::span<const std::string> expected) 
 
 }  // namespace
 
-Table join_files(std::vector<FileTable> files, const ReadOptions& options) {
-  const std::vector<std::string>& expected = options.expected;
-  const bool detects_header = !options.format.has_header.has_value();
-  if (files.empty()) {
-    return {};
+/// Extracts the header of a later file and, if it has one, of the first file. If no later file has
+/// one, as after split(1), the first file's header is detected from all rows.
+void FileJoiner::take_later_header(FileTable& file) {
+  FileTable& first = *first_;
+  const std::span<const std::string> expected = options_.expected;
+  if (!first_has_header_) {
+    first_has_header_ =
+        first.table.has_header || first_row_is_header(first.table, first.first_row, expected);
+    first_names_ = header_of(first);
   }
-  for (FileTable& file : files) {
-    for (Column& column : file.table.columns) {
-      apply_na_values(column, options.format);
-    }
-    if (!file.comment_names.empty() && !file.table.has_header &&
-        !first_row_is_header(file.table, file.first_row, expected)) {
-      set_names(file.table, file.comment_names);
-      file.first_row.clear();
-    }
-    if (options.format.has_header.value_or(false) && !file.first_row.empty() &&
-        file.table.rows() > 0) {
+  const bool has_header = *first_has_header_;
+  const Fields& row = file.first_row;
+  if (has_header && !row.empty() && row == first.first_row) {
+    take_header(file);
+  } else if (!row.empty()) {
+    const auto known = static_cast<std::size_t>(std::ranges::count_if(
+        header_of(file), [&](const std::string& field) { return first_names_.contains(field); }));
+    const bool has_text = !repeats_one_value(row) &&
+                          (has_header || first_row_is_header(file.table, row, expected)) &&
+                          std::none_of(row.begin(), row.end(), is_numeric_field);
+    const HeaderEvidence needed =
+        has_header && 2 * known > row.size() ? HeaderEvidence::kWeak : HeaderEvidence::kStrong;
+    if ((has_header && known == row.size()) ||
+        (has_text && header_evidence(file.table) >= needed)) {
       take_header(file);
     }
   }
-  FileTable& first = files.front();
-  if (detects_header && files.size() > 1) {
-    take_later_headers(files, expected);
-  }
-  const std::span<FileTable> others = std::span(files).subspan(1);
-  for (FileTable& file : others) {
-    align_columns(file, first);
-  }
-  first.table.format = options.format;
-  first.table.format.prefers_decimal_comma =
-      std::ranges::any_of(files, [](const FileTable& file) { return file.decimal == ','; });
-  append_rows(first.table, others);
-  if (detects_header && !first.table.has_header &&
-      first_row_is_header(first.table, first.first_row, expected)) {
+  if (file.table.has_header && has_header && !first.table.has_header) {
     take_header(first);
   }
-  restore_empty_rows(first.table, files);
+}
+
+void FileJoiner::add(FileTable file) {
+  for (Column& column : file.table.columns) {
+    apply_na_values(column, options_.format);
+  }
+  if (!file.comment_names.empty() && !file.table.has_header &&
+      !first_row_is_header(file.table, file.first_row, options_.expected)) {
+    set_names(file.table, file.comment_names);
+    file.first_row.clear();
+  }
+  if (options_.format.has_header.value_or(false) && !file.first_row.empty() &&
+      file.table.rows() > 0) {
+    take_header(file);
+  }
+  if (first_ && !options_.format.has_header.has_value()) {
+    take_later_header(file);
+  }
+  empty_rows_.push_back(file.empty_rows);
+  append_file(first_, std::move(file));
+}
+
+Table FileJoiner::finish() && {
+  if (!first_) {
+    return {};
+  }
+  FileTable& first = *first_;
+  first.table.format = options_.format;
+  if (!options_.format.has_header.has_value() && !first.table.has_header &&
+      first_row_is_header(first.table, first.first_row, options_.expected)) {
+    take_header(first);
+  }
+  empty_rows_.front() = first.empty_rows;
+  restore_empty_rows(first.table, empty_rows_);
   if (first.table.rows() == 0) {
     throw invalid_input(first.name + ": has a header but no data rows");
   }
   if (first.first_row.empty() ? first.table.has_header : first.first_row.back().empty()) {
-    drop_trailing_columns(first.table, expected);
+    drop_trailing_columns(first.table, options_.expected);
   }
   return std::move(first.table);
 }
 
-Table concatenate_files(std::vector<FileTable> files) {
-  const std::span<FileTable> others = std::span(files).subspan(1);
-  Table& table = files.front().table;
-  for (FileTable& file : others) {
-    align_columns(file, files.front());
-    table.format.prefers_decimal_comma |= file.table.format.prefers_decimal_comma;
+void append_file(std::optional<FileTable>& all, FileTable file) {
+  if (!all) {
+    file.table.file_ends = {file.table.rows()};
+    all = std::move(file);
+    return;
   }
-  append_rows(table, others);
-  return std::move(table);
+  align_columns(file, *all);
+  append_rows(all->table, file);
 }
 
 }  // namespace gradmill::table

@@ -7,7 +7,7 @@
 
 #include "base/formats/text.h"
 #include "table/cell_text.h"
-#include "table/text_input.h"
+#include "table/unicode.h"
 
 namespace gradmill::table {
 namespace {
@@ -30,7 +30,7 @@ std::string unescape_partition_text(std::string_view text) {
     result += is_escape ? static_cast<char>(byte) : text.front();
     text.remove_prefix(is_escape ? 3 : 1);
   }
-  return to_utf8(result);
+  return normalized_text(result);
 }
 
 std::vector<PartitionKey> partition_keys(std::span<const std::string> files) {

@@ -5,6 +5,7 @@
 
 #include "base/error.h"
 #include "table/byte_input.h"
+#include "table/profile/separator_choice.h"
 #include "table/read/array_table.h"
 #include "table/read/formats/file_format.h"
 #include "table/read/join_files.h"
@@ -22,11 +23,18 @@ FileTable read_file_table(ByteInput input,
   if (!is_array_file(input.start())) {
     return read_any_format(input, options, raw);
   }
-  options.reject_explicit({"delimiter", "decimal", "header", "encoding", "sheet"}, input.name());
+  options.reject_explicit({"delimiter", "header", "encoding", "sheet"}, input.name());
+  input.stop_on(options.stop);
   FileTable file;
   file.name = input.name();
   file.table = read_array_table(input, path, options.expected.empty(), file_system);
   return file;
+}
+
+Table sole_table(FileTable file, const ReadOptions& options) {
+  FileJoiner joiner(options);
+  joiner.add(std::move(file));
+  return std::move(joiner).finish();
 }
 
 void check_is_text(ByteInput& input) {
@@ -41,18 +49,15 @@ void check_is_text(ByteInput& input) {
 Table read_table(std::span<const std::string> files,
                  const ReadOptions& options,
                  const FileSystem& file_system) {
-  std::vector<FileTable> tables;
-  ReadOptions of_next = options;
+  FileJoiner joiner(options);
   for (const std::string& file : files) {
     ByteInput input = file_system.open(file);
     if (input.bytes_max() != UINT64_MAX) {  // The readers of arrays cannot enforce a limit.
       check_is_text(input);
     }
-    tables.push_back(read_file_table(std::move(input), file, of_next, nullptr, file_system));
-    of_next.format.prefers_decimal_comma |=
-        tables.back().decimal == ',' && !options.has_independent_rows();
+    joiner.add(read_file_table(std::move(input), file, options, nullptr, file_system));
   }
-  Table table = join_files(std::move(tables), options);
+  Table table = std::move(joiner).finish();
   add_partition_columns(table, files, options);
   return table;
 }
@@ -80,29 +85,28 @@ Table read_tables(std::span<const std::string> paths,
 }
 
 Table parse_table(std::string_view text, const std::string& name, const ReadOptions& options) {
-  std::vector<FileTable> tables;
-  tables.push_back(read_file_table(ByteInput(text, name), "", options));
-  return join_files(std::move(tables), options);
+  return sole_table(read_file_table(ByteInput(text, name), "", options), options);
 }
 
 Table read_untrusted_table(ByteInput input, const ReadOptions& options) {
   check_is_text(input);
-  std::vector<FileTable> tables;
-  tables.push_back(read_file_table(std::move(input), "", options));
-  const std::string name = tables.front().name;
-  Table table = join_files(std::move(tables), options);
+  const std::string name = input.name();
+  Table table = sole_table(read_file_table(std::move(input), "", options), options);
   add_partition_columns(table, {&name, 1}, options);
   return table;
 }
 
 Table read_untrusted_table(ByteInput input, const ReadOptions& options, RawRows& raw) {
   check_is_text(input);
-  std::vector<FileTable> tables;
-  Table& all = tables.emplace_back(read_file_table(std::move(input), "", options, &raw)).table;
+  FileTable file = read_file_table(std::move(input), "", options, &raw);
+  Table& all = file.table;
   const std::size_t width = all.columns.size();
   all.tracked_rows.resize(all.rows());
   std::iota(all.tracked_rows.begin(), all.tracked_rows.end(), 0U);
-  Table table = join_files(std::move(tables), options);
+  Table table = sole_table(std::move(file), options);
+  if (table.delimiter != ',' || raw.text.contains('"')) {  // Else no number has a comma.
+    raw.decimal = choose_separators(table, [](std::size_t) { return true; }).decimal;
+  }
   if (table.tracked_rows.front() > 0) {
     raw.names = raw.fields_of(0);
   }

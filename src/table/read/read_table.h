@@ -16,7 +16,8 @@
 namespace gradmill::table {
 
 /// Reads `files` ("-" is standard input) and concatenates their rows. The format, dialect and
-/// header of each file are detected unless `options` specifies them. Files with headers may order
+/// header of each file are detected unless `options` specifies them. Numbers with two readings
+/// are left to infer_schema() or a model. Files with headers may order
 /// their columns differently. See also add_partition_columns(). Throws Error(kInvalidInput) with a
 /// one-line message that names the file and the problem.
 [[nodiscard]] Table read_table(std::span<const std::string> files,

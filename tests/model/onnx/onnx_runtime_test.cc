@@ -100,7 +100,7 @@ json raw_cell(const table::Table& data, const table::EncodedColumn& used, std::s
     return column.format_cell(cell);
   }
   if (cell.is_text() && !number->date_format.empty()) {
-    return table::parse_date_seconds(column.format_cell(cell), number->date_format).value();
+    return number->date_seconds(column.format_cell(cell)).value();
   }
   return cell.is_number() ? json(cell.number()) : json();
 }

@@ -247,7 +247,7 @@ std::string Client::promote_model_on(const std::string& reference,
       throw Error(ErrorCode::kNotFound,
                   "there is no input for " + version.reference() + "; the alias may have moved");
     }
-    return pipeline::input_to_evaluate(*found, signature, {});
+    return pipeline::input_to_evaluate(*found, signature, {}, stop_);
   };
   return client::Session(options_).run(stop_, [&](client::CoordinatorClient& link) {
     return json_text_of(client::promote(

@@ -35,8 +35,8 @@ http::Response upload(Call& call) {
   }
   call.subject = parse_url<wire::UploadRequest>(call).name;
   Uploads& uploads = call.backend.uploads;
-  const FileVersion added =
-      uploads.add(receive_file(call, call.subject, uploads.bytes_max()), call.caller());
+  const FileManifest file = receive_file(call, call.subject, uploads.bytes_max());
+  const FileVersion added = uploads.add(file, call.caller(), call.abandoned());
   return json_response(wire::to_json(report_table(report_file(added))));
 }
 
@@ -45,7 +45,7 @@ wire::DataFile add_sample(Call& call, const wire::Nothing& /*request*/) {
   FileWriter writer(call.backend.files, call.subject);
   writer.write(embedded_file("data/penguins/penguins.csv"));
   return report_table(
-      report_file(call.backend.uploads.add(std::move(writer).finish(), call.caller())));
+      report_file(call.backend.uploads.add(std::move(writer).finish(), call.caller(), {})));
 }
 
 wire::DataPage list_data(Call& call, const wire::PageRequest& request) {
@@ -120,7 +120,7 @@ wire::DataDescription describe_data(Call& call, const wire::DescribeDataRequest&
   }
   table::Table table =
       is_in_bucket ? read_bucket_table(call, request.data_id, options.reading, kDescribedBytes)
-                   : uploads.read(file, options.reading);
+                   : uploads.read(file, options.reading, call.abandoned());
   description.model = pipeline::default_model_name(description.file.data_id);
   description.names = names_in(table);
   description.preview = preview_of(table);
@@ -214,7 +214,7 @@ wire::JobAccepted predict_data(Call& call, const wire::PredictDataRequest& reque
       input = stored_images(call.backend.files, request.data_id, limit, &inputs);
     } else {
       inputs = {file.info.ref()};
-      input = stored_input(uploads, file, plan.model, signature, request.keep, limit);
+      input = stored_input(call, file, plan.model, signature, request.keep, limit);
       input.warnings = input.all_warnings();
     }
     job = pipeline::make_prediction_job(input, signature, plan);

@@ -1,8 +1,6 @@
 // Evaluates models on stored data, and returns the plots that their files hold.
 #include <algorithm>
 #include <cmath>
-#include <condition_variable>
-#include <thread>
 
 #include "base/formats/strict_json.h"
 #include "coordinator/api/model_data.h"
@@ -84,19 +82,6 @@ wire::ModelImportance model_importance(Call& call, const wire::ServedModelReques
       formats::parse_strict_json(text, "the model's feature importance"));
 }
 
-/// Returns a thread that requests `stop` when the client disconnects.
-std::jthread stop_on_hang_up(const Call& call, std::stop_source& stop) {
-  return std::jthread([&call, &stop](const std::stop_token& finished) {
-    std::mutex mutex;
-    std::unique_lock lock(mutex);
-    std::condition_variable_any timer;
-    while (!finished.stop_requested() && !call.exchange.has_hung_up()) {
-      timer.wait_for(lock, finished, std::chrono::milliseconds(100), [] { return false; });
-    }
-    stop.request_stop();
-  });
-}
-
 nlohmann::ordered_json evaluate_stored(const Call& call, const wire::EvaluationRequest& request) {
   require_input(!request.models.empty() && request.models.size() <= 10,
                 "'models' must have from 1 to 10 entries");
@@ -116,9 +101,7 @@ nlohmann::ordered_json evaluate_stored(const Call& call, const wire::EvaluationR
                                                        signature->encoder.header().targets));
   }
   const EvaluationData data(call, request.data_id, request.models.size());
-  std::stop_source abandoned;
-  const std::jthread watcher = stop_on_hang_up(call, abandoned);
-  const model::PredictOptions run = {.stop = abandoned.get_token()};
+  const model::PredictOptions run = {.stop = call.abandoned()};
   for (const auto& [version, summary] : versions) {
     const std::shared_ptr<const model::Model> loaded = model_to_evaluate(call, version);
     const auto read = [&](const std::vector<std::string>& keep) {
@@ -196,14 +179,12 @@ wire::PartialDependence model_dependence(Call& call, const wire::DependenceReque
   const ModelRows rows = request.data_id.empty()
                              ? rows_of_model(call, *version, *signature)
                              : rows_of_stored_table(call, request.data_id, *signature);
-  std::stop_source abandoned;
-  const std::jthread watcher = stop_on_hang_up(call, abandoned);
   const DependenceResult result = model::partial_dependence(*model_to_evaluate(call, served),
                                                             rows.table,
                                                             rows.incomplete,
                                                             request.column,
                                                             {.points = 32, .sample_rows = 500},
-                                                            {.stop = abandoned.get_token()});
+                                                            {.stop = call.abandoned()});
   wire::PartialDependence response;
   response.column = result.column;
   response.type = result.type;

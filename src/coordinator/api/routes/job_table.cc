@@ -45,7 +45,8 @@ SharedBytes predicted_table(const Call& call,
   Uploads& uploads = call.backend.uploads;
   const Uploads::Reservation reservation(uploads, call.caller(), uploads.bytes_to_reserve(file));
   table::RawRows input;
-  const table::ReadOptions options = pipeline::input_read_options(*model.signature);
+  const table::ReadOptions options =
+      pipeline::input_read_options(*model.signature, {.stop = call.abandoned()});
   const std::size_t rows = table::read_untrusted_table(uploads.stream(file), options, input).rows();
   check_job_unchanged(job, std::cmp_equal(rows, job.prediction.rows));
   BlobBuffer csv =

@@ -8,8 +8,10 @@
 #include "base/formats/text.h"
 #include "model/bad_rows.h"
 #include "table/cell_text.h"
+#include "table/column_names.h"
 #include "table/date_text.h"
 #include "table/encode/input_cells.h"
+#include "table/unicode.h"
 
 namespace gradmill::rest {
 namespace {
@@ -26,6 +28,20 @@ void check_date(table::Cell cell, const table::EncodedColumn& column) {
   }
 }
 
+/// Returns the value that the record `row` has under another spelling of each of the model's names.
+[[gnu::noinline]] std::map<std::string, const json*> respelled_values(const json& row,
+                                                                      const table::Header& header) {
+  std::vector<std::string> keys;
+  for (const auto& member : row.get_ref<const json::object_t&>()) {
+    keys.push_back(member.first);
+  }
+  std::map<std::string, const json*> values;
+  for (auto value = row.begin(); std::string& name : table::match_names(keys, header.names)) {
+    values.emplace(std::move(name), &*value++);
+  }
+  return values;
+}
+
 // Flattened, because g++ would otherwise make several calls for each cell.
 [[gnu::flatten]] void add_cells(const json& row,
                                 std::size_t place,
@@ -36,15 +52,22 @@ void check_date(table::Cell cell, const table::EncodedColumn& column) {
     throw invalid_input(fmt::format(
         "row {} has {} columns; the model expects {}", place + 1, row.size(), columns.size()));
   }
+  std::map<std::string, const json*> respelled;
   for (std::size_t k = 0; k < columns.size(); ++k) {
-    if (row.is_object() && !row.contains(columns[k].name)) {
-      throw invalid_input(fmt::format(
-          "row {} has no column {}, which the model requires; use null for a missing value",
-          place + 1,
-          formats::in_quotes(columns[k].name)));
+    const auto found = row.is_object() ? row.find(columns[k].name) : row.end();
+    const json* value = !row.is_object() ? &row[k] : found != row.end() ? &*found : nullptr;
+    if (value == nullptr) [[unlikely]] {
+      if (respelled.empty()) {
+        respelled = respelled_values(row, encoder.header());
+      }
+      if (value = respelled[columns[k].name]; value == nullptr) {
+        throw invalid_input(fmt::format(
+            "row {} has no column {}, which the model requires; use null for a missing value",
+            place + 1,
+            formats::in_quotes(columns[k].name)));
+      }
     }
-    to.cells.push_back(cell_in(
-        row.is_object() ? row[columns[k].name] : row[k], columns[k], encoder.header(), to.texts));
+    to.cells.push_back(cell_in(*value, columns[k], encoder.header(), to.texts));
     check_date(to.cells.back(), columns[k]);
   }
 }
@@ -78,12 +101,13 @@ std::string field_of_json(const json& value, const table::EncodedColumn& column)
                         " has several categories that equal " + field +
                         "; send the value as a JSON string");
   }
-  const table::Cell cell = table::read_record_field(field, column, header, texts);
+  const table::Cell cell =
+      table::read_record_field(field, value.is_number(), column, header, texts);
   // Tensors pass dates as Unix timestamps.
   const auto* const number = std::get_if<table::NumericInput>(&column.input);
   const bool is_timestamp = number != nullptr && !number->date_format.empty() &&
                             value.is_number() && cell.is_text() &&
-                            !table::parse_date_seconds(texts[cell.text()], number->date_format);
+                            !table::parse_date_as(texts[cell.text()], number->date_format);
   return is_timestamp ? table::Cell::of_number(value.get<double>()) : cell;
 }
 
@@ -101,8 +125,9 @@ table::Cell cell_in(const json& value,
     return table::Cell::of_number(value.get<double>());
   }
   if (!header.format.na_values && !is_numeric && value.is_string() &&
-      (number == nullptr || !number->allows_invalid_text)) {
-    if (const table::Cell cell = table::parse_cell(value.get_ref<const std::string&>(), '.', texts);
+      (number == nullptr || !number->allows_invalid_text) &&
+      (header.is_normalized || table::is_ascii(value.get_ref<const std::string&>()))) {
+    if (const table::Cell cell = table::parse_cell(value.get_ref<const std::string&>(), texts);
         cell.is_text()) {
       return cell;
     }

@@ -13,6 +13,7 @@
 #include "serving/rest/inference/routes.h"
 #include "serving/rest/json_body.h"
 #include "table/read/read_table.h"
+#include "table/text_input.h"
 
 namespace gradmill::rest {
 namespace {
@@ -104,6 +105,23 @@ http::Response predict_table(Call& call,
        .input = appended_to});
 }
 
+/// Returns the options with the encoding of a request such as `text/csv; charset=windows-1252`.
+table::ReadOptions charset_of(const Call& call) {
+  constexpr std::string_view kParameter = "charset=";
+  const std::string type =
+      table::to_lower_ascii(std::string(call.request().header("content-type")));
+  const std::size_t start = type.find(kParameter);
+  table::ReadOptions options;
+  if (start != std::string::npos && type.starts_with(kCsv)) {
+    std::string& name = options.format.encoding = type.substr(start + kParameter.size());
+    name.resize(std::min(name.size(), name.find_first_of("; ")));
+    std::erase(name, '"');
+    options.format.check();
+    options.explicit_options = {"encoding"};
+  }
+  return options;
+}
+
 /// Parses a CSV body and keeps only the model's columns. Parsing needs a reservation, because every
 /// byte may start a column, which takes far more memory than a cell.
 pipeline::PredictionInput csv_input(const Call& call,
@@ -114,8 +132,14 @@ pipeline::PredictionInput csv_input(const Call& call,
   constexpr std::size_t kSmallBodyBytes = 2048;
   const std::shared_ptr<void> reservation =
       body.size() > kSmallBodyBytes ? call.host.reserve_table(call.caller(), body.size()) : nullptr;
-  table::Table whole = table::read_untrusted_table(
-      {body, "the file"}, pipeline::input_read_options(signature), written);
+  table::Table whole;
+  try {
+    whole = table::read_untrusted_table(
+        {body, "the file"}, pipeline::input_read_options(signature, charset_of(call)), written);
+  } catch (const Error& error) {
+    table::replace_encoding_remedy(error, ", or add charset=ENCODING to its Content-Type");
+    throw;
+  }
   check_response_size(model.csv_row_bytes, whole.rows());  // Before rows get error messages.
   try {
     signature.name_columns(whole);

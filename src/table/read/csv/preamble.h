@@ -11,7 +11,7 @@
 
 namespace gradmill::table {
 
-/// The lines before a table: Excel's `sep=;` hint, `#` comments, blank lines and a report title.
+/// The lines before a table: Excel's `sep=;` hint, `#` comments, blank lines and titles.
 struct Preamble {
   /// The number of bytes of comments, titles and blank lines before the table starts.
   std::size_t bytes = 0;
@@ -28,10 +28,12 @@ struct Preamble {
   /// Column names from the last comment line above a table, as written by numpy.savetxt; empty if
   /// there are none.
   std::vector<std::string> names;
+  /// The column names if the header has several rows, which `bytes` then includes.
+  std::vector<std::string> header;
 };
 
 /// Parses the comments, title and blank lines that precede a table from `sample`, the start of a
 /// file, which may end mid-row.
-[[nodiscard]] Preamble parse_preamble(std::string_view sample, const TextFormat& format);
+[[nodiscard]] Preamble parse_preamble(std::string_view sample, const ReadOptions& options);
 
 }  // namespace gradmill::table

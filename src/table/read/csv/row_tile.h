@@ -32,12 +32,17 @@ class RowTile {
   /// Returns the number of accepted rows.
   [[nodiscard]] std::size_t rows() const { return flushed_ + rows_; }
   /// Sets a cell of the current row, which was written as `field`.
-  [[gnu::noinline]] void set(std::size_t column, Cell cell, std::string_view field, char decimal) {
+  [[gnu::noinline]] void set(std::size_t column,
+                             Cell cell,
+                             std::string_view field,
+                             bool is_exact = false) {
     cells_[column * stride_ + rows_] = cell;
     Spellings& spellings = columns_[column].spellings;
-    spellings.record(rows(), cell, field, decimal);
+    spellings.record(rows(), cell, field, is_exact);
     if (cell.is_number()) {
-      const Notation notation = spellings.current_notation().value_or(kNeverFits);
+      const Notation notation = spellings.current_notation().value_or(
+          Notation{.symbols = static_cast<std::uint8_t>(
+                       kNeverFits | (field.contains(',') ? Notation::kDecimalComma : 0))});
       notations_[column] = notation.code();
       if (notation.code() != Notation().code() &&
           notation.code() != Notation{.symbols = Notation::kDecimalComma}.code()) {
@@ -91,13 +96,13 @@ class RowTile {
   }
 
   /// Parses consecutive plain numbers, incrementing `fields`. Returns true at the end of the row.
-  /// `kSkipsAmbiguous` makes it stop before any number that may be like 1.234.
-  template <bool kSkipsAmbiguous = false>
-  [[gnu::always_inline]] bool read_numbers(
-      const char*& from, const char* end, char delimiter, char decimal, std::size_t& fields) {
-    if (decimal == delimiter) {
-      return false;
-    }
+  /// Each must have the decimal separator of the previous number in its column. `kHasCommas` says
+  /// that the delimiter is a comma.
+  template <bool kHasCommas>
+  [[gnu::always_inline]] bool read_numbers(const char*& from,
+                                           const char* end,
+                                           char delimiter,
+                                           std::size_t& fields) {
     const std::size_t width = width_;
     const std::size_t stride = stride_;
     Cell* const row = cells_.data() + rows_;
@@ -107,16 +112,12 @@ class RowTile {
     bool ends_row = false;
     while (n < width && !ends_row) {
       bool fits = false;
-      bool may_be_ambiguous = true;
-      PlainNumber number = read_plain_number(at, end, decimal, [&](const NumberLayout& layout) {
-        fits = layout.fits(notations[n]);
-        may_be_ambiguous = layout.places == 3;
-      });
-      if (kSkipsAmbiguous && (may_be_ambiguous || number.end == nullptr)) {
-        break;
-      }
+      PlainNumber number = read_plain_number(
+          at, end, kHasCommas ? '.' : decimal_of(notations[n]), [&](const NumberLayout& layout) {
+            fits = layout.fits(notations[n]);
+          });
       if (number.end == nullptr) [[unlikely]] {
-        std::tie(number, fits) = read_padded_number(at, end, decimal, notations[n]);
+        std::tie(number, fits) = read_padded_number(at, end, kHasCommas, notations[n]);
       }
       const char* after = number.end;
       if (after == nullptr) {
@@ -133,7 +134,7 @@ class RowTile {
       if (fits) [[likely]] {
         row[n * stride] = Cell::of_number(number.value);
       } else {
-        set(n, Cell::of_number(number.value), unpadded({at, number.end}), decimal);
+        set(n, Cell::of_number(number.value), unpadded({at, number.end}));
       }
       ++n;
       at = after + 1;
@@ -146,7 +147,11 @@ class RowTile {
  private:
   static constexpr std::size_t kCells = 16'384;
   static constexpr std::size_t kRowsMin = 32;
-  static constexpr Notation kNeverFits = {.symbols = 1};
+  static constexpr std::uint8_t kNeverFits = 1;  // No number has this exponent letter.
+
+  static char decimal_of(unsigned notation) {
+    return (notation & Notation{0, 0, Notation::kDecimalComma}.code()) == 0 ? '.' : ',';
+  }
 
   static std::string_view unpadded(std::string_view number) {
     number.remove_prefix(number.find_first_not_of(" \""));
@@ -161,16 +166,16 @@ class RowTile {
   }
 
   /// Parses a plain number that is preceded by spaces or enclosed in quotes. Also returns whether
-  /// it
-  /// fits `notation`.
+  /// it fits `notation`.
   [[gnu::noinline]] static std::pair<PlainNumber, bool> read_padded_number(const char* at,
                                                                            const char* end,
-                                                                           char decimal,
+                                                                           bool has_commas,
                                                                            unsigned notation) {
     while (*at == ' ') {
       ++at;
     }
     const bool is_quoted = *at == '"';
+    const char decimal = has_commas && !is_quoted ? '.' : decimal_of(notation);
     bool fits = false;
     PlainNumber number =
         read_plain_number(is_quoted ? at + 1 : at, end, decimal, [&](const NumberLayout& layout) {

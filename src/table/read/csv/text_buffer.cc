@@ -5,10 +5,21 @@
 #include <fmt/core.h>
 
 namespace gradmill::table {
+namespace {
+
+ByteInput& without_other_formats(ByteInput& bytes) {
+  reject_other_formats(bytes);
+  return bytes;
+}
+
+}  // namespace
+
+TextBuffer::TextBuffer(ByteInput& bytes, const ReadOptions& options)
+    : input_(without_other_formats(bytes), options), name_(bytes.name()) {}
 
 bool TextBuffer::read_more() {
   const std::size_t before = text_.size();
-  while (input_.read(text_) && text_.size() <= std::min(2 * before, kRowBytesMax)) {
+  while (input_.read(text_, line_) && text_.size() <= std::min(2 * before, kRowBytesMax)) {
   }
   if (const std::size_t zero = text_.find('\0', before); zero != std::string::npos) {
     skip(zero);

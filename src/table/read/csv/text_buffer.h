@@ -14,20 +14,6 @@ namespace gradmill::table {
 
 inline constexpr std::size_t kRowBytesMax = std::size_t{16} << 20U;
 
-/// Counts line endings (LF, CRLF or CR), stopping at `most`.
-inline std::uint64_t count_line_endings(std::string_view text, std::uint64_t most = UINT64_MAX) {
-  std::uint64_t count = 0;
-  char last = 0;
-  for (const char byte : text) {
-    count += byte == '\r' || (byte == '\n' && last != '\r') ? 1 : 0;
-    if (count == most) {
-      break;
-    }
-    last = byte;
-  }
-  return count;
-}
-
 /// Returns the error for the row `text` of the file `name`, which has no terminator.
 [[nodiscard]] Error unfinished_row(const std::string& name,
                                    std::uint64_t line,
@@ -38,8 +24,7 @@ inline std::uint64_t count_line_endings(std::string_view text, std::uint64_t mos
 class TextBuffer {
  public:
   /// `bytes` must outlive this object.
-  TextBuffer(ByteInput& bytes, const ReadOptions& options)
-      : input_(bytes, options.format.encoding), name_(bytes.name()) {}
+  TextBuffer(ByteInput& bytes, const ReadOptions& options);
 
   [[nodiscard]] const std::string& text() const { return text_; }
   [[nodiscard]] const TextInput& input() const { return input_; }

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <functional>
-#include <set>
 #include <utility>
 
 #include <fmt/core.h>
@@ -17,43 +15,34 @@
 #include "table/read/csv/quoted_lines.h"
 #include "table/read/csv/ragged_rows.h"
 #include "table/read/csv/row_tile.h"
+#include "table/read/csv/table_start.h"
 #include "table/read/csv/text_buffer.h"
-#include "table/read/source/decimal_separator.h"
 #include "table/read/source/names.h"
 
 namespace gradmill::table {
 namespace {
 
-/// Parses a text file: detects its dialect, width and decimal separator, and then reads its rows.
+/// Parses a text file: detects its dialect and width, and then reads its rows.
 class TextReader {
  public:
   /// `raw` may be null. All arguments must outlive the reader.
-  TextReader(ByteInput& bytes, const ReadOptions& options, RawRows* raw)
-      : buffer_(bytes, options), options_(options), raw_(raw) {
+  TextReader(ByteInput& bytes, const ReadOptions& options, RawRows* raw, bool is_worksheet = false)
+      : buffer_(bytes, options), options_(options), raw_(raw), is_worksheet_(is_worksheet) {
     file_.name = bytes.name();
-    file_.decimal = options.format.decimal;
-    if (options.has_independent_rows()) {
-      expected_.insert_range(options.expected);
-    }
+    bytes.stop_on(options.stop);
   }
 
   /// Detects the layout, and advances to the first row.
   TextLayout detect_layout() {
     buffer_.read_sample();
     preamble_ = skip_preamble();
-    if (!options_.has_independent_rows()) {
-      sniff_decimal();
+    if (preamble_.header.empty()) {
+      add_columns(preamble_.has_comments);
+    } else {
+      make_columns(preamble_.header.size());
+      take_names(preamble_.header);
     }
-    add_columns(preamble_.has_comments);
-    if (options_.has_independent_rows()) {
-      assume_decimal();
-    }
-    return {dialect_,
-            width_,
-            preamble_.has_comments,
-            file_.decimal,
-            {numeric_columns_.begin(), numeric_columns_.end()},
-            buffer_.line()};
+    return {dialect_, width_, preamble_.has_comments, buffer_.line()};
   }
 
   /// Replaces detect_layout(); see read_text_rows().
@@ -63,11 +52,7 @@ class TextReader {
     buffer_.advance_lines(layout.first_line - 1);
     preamble_.dialect = dialect_ = layout.dialect;
     preamble_.has_comments = layout.has_comments;
-    file_.decimal = layout.decimal;
-    numeric_columns_.assign(layout.numeric_columns.begin(), layout.numeric_columns.end());
-    width_ = layout.width;
-    file_.table.columns = numbered_columns(width_, file_.name);
-    tile_ = RowTile(file_.table.columns);
+    make_columns(layout.width);
     lines_ = &lines;
   }
 
@@ -91,14 +76,7 @@ class TextReader {
     }
     filter.add_notes(file_.table.notes);
     tile_.flush();
-    if (file_.decimal == ',' && !options_.has_independent_rows()) {
-      const bool is_doubtful = dialect_.delimiter == ',' && width_ > 1 &&
-                               !std::ranges::contains(options_.explicit_options, "decimal");
-      settle_points(file_.table, file_.name, is_doubtful);
-    }
-    if (raw_ != nullptr && !options_.has_independent_rows()) {
-      raw_->decimal = file_.decimal;
-    }
+    file_.table.delimiter = is_worksheet_ ? '\0' : dialect_.delimiter;
     return std::move(file_);
   }
 
@@ -127,77 +105,8 @@ class TextReader {
     }
   }
 
-  /// Detects the decimal separator from `rows`, and returns which of their columns are numeric.
-  std::vector<bool> choose_decimal(std::span<const Fields> rows) {
-    DetectedDecimal detected = detect_decimal_separator(rows, dialect_.delimiter, options_);
-    file_.decimal = detected.separator;
-    if (!detected.warning.empty()) {
-      file_.table.notes.push_back(
-          {.code = "ambiguous_decimal",
-           .message = file_.name + ": " + detected.warning,
-           .remedy = {
-               "decimal", detected.separator == ',' ? "." : ",", "use {} if that is wrong"}});
-    }
-    return std::move(detected.is_numeric);
-  }
-
-  /// Chooses the decimal separator from the first rows. If they have only integers, parse_field()
-  /// chooses it from the first other number.
-  void sniff_decimal() {
-    // Between commas, a decimal comma needs quotes.
-    if (!file_.decimal && dialect_.delimiter == ',' && !options_.format.prefers_decimal_comma &&
-        !buffer_.text().contains('"')) {
-      file_.decimal = '.';
-    }
-    if (!file_.decimal) {
-      numeric_columns_ = choose_decimal(sample_rows(buffer_.text(), dialect_));
-    }
-  }
-
-  /// Chooses the decimal separator without looking at any row. read_feature() later accepts the
-  /// other separator too, and checks ambiguous numbers against the model's column.
-  void assume_decimal() {
-    const char delimiter = dialect_.delimiter;
-    if (raw_ != nullptr) {  // The notation of appended numbers may follow the rows.
-      raw_->decimal = file_.decimal;
-      if (!file_.decimal && (delimiter != ',' || buffer_.text().contains('"'))) {
-        const std::vector<Fields> rows = sample_rows(buffer_.text(), dialect_);
-        raw_->decimal = detect_decimal_separator(rows, delimiter, options_).separator;
-      }
-    }
-    const bool is_comma = delimiter == ';' || (options_.format.prefers_decimal_comma &&
-                                               (delimiter != ',' || width_ == 1));
-    file_.decimal = file_.decimal.value_or(is_comma ? ',' : '.');
-  }
-
-  [[nodiscard]] bool is_expected_name(const std::string& field) const {
-    return expected_.contains(unescape_formula(field)) && !is_numeric_field(field);
-  }
-
-  /// Returns the delimiter that splits the first line into the most expected names, if any does.
-  [[nodiscard]] std::optional<char> delimiter_of_header() const {
-    std::optional<char> best;
-    std::ptrdiff_t most = 0;
-    // A single name fits them all, and the first then keeps the model's numbers in one piece.
-    for (const char delimiter :
-         std::string_view(options_.format.prefers_decimal_comma ? ";,\t|" : ",;\t|")) {
-      std::string_view text = buffer_.text();
-      const std::ptrdiff_t names = std::ranges::count_if(
-          take_row(text, {delimiter}), std::bind_front(&TextReader::is_expected_name, this));
-      if (names > most) {
-        best = delimiter;
-        most = names;
-      }
-    }
-    return best;
-  }
-
   Preamble skip_preamble() {
-    TextFormat format = options_.format;
-    if (!format.delimiter && options_.has_independent_rows()) {
-      format.delimiter = delimiter_of_header();
-    }
-    Preamble preamble = parse_preamble(buffer_.text(), format);
+    Preamble preamble = parse_preamble(buffer_.text(), options_);
     buffer_.skip(preamble.bytes);
     if (preamble.bytes > 0) {
       buffer_.read_sample();
@@ -208,13 +117,18 @@ class TextReader {
     }
     file_.comment_names = preamble.names;
     file_.empty_rows = preamble.empty_rows;
-    if (!preamble.title.empty()) {
+    const auto note = [&](const std::string& done, const char* what) {
       file_.table.notes.push_back(
           {.code = "lines_skipped",
-           .message = fmt::format("{}: skipped the title {}; the table starts at line {}",
-                                  file_.name,
-                                  formats::in_quotes(preamble.title),
-                                  buffer_.line())});
+           .message =
+               fmt::format("{}: {}; {} at line {}", file_.name, done, what, buffer_.line())});
+    };
+    const std::string title = "skipped the title " + formats::in_quotes(preamble.title);
+    if (!preamble.header.empty()) {
+      note((preamble.title.empty() ? "" : title + ", and ") + "read a header of several rows",
+           "the data starts");
+    } else if (!preamble.title.empty()) {
+      note(title, "the table starts");
     }
     return preamble;
   }
@@ -224,11 +138,25 @@ class TextReader {
   [[nodiscard]] bool has_only_bad_rows(const Fields& first,
                                        std::string_view below,
                                        std::span<const Fields> rows) const {
-    const auto is_expected = std::bind_front(&TextReader::is_expected_name, this);
     const auto ends_empty = [](const Fields& row) { return row.back().empty(); };
-    return std::ranges::any_of(first, is_expected) && !std::ranges::all_of(rows, ends_empty) &&
-           options_.expected.front() != "row" &&
+    return options_.has_independent_rows() && count_expected_names(first, options_.expected) > 0 &&
+           !std::ranges::all_of(rows, ends_empty) && options_.expected.front() != "row" &&
            !(buffer_.text().starts_with('"') && below.starts_with('"'));
+  }
+
+  void make_columns(std::size_t width) {
+    width_ = width;
+    file_.table.columns = numbered_columns(width_, file_.name);
+    tile_ = RowTile(file_.table.columns);
+  }
+
+  /// Names the columns after a header that is not a regular row.
+  void take_names(const Fields& names) {
+    set_names(file_.table, names);
+    file_.empty_rows = 0;
+    if (raw_ != nullptr) {
+      raw_->names = names;
+    }
   }
 
   void add_columns(bool has_comments) {
@@ -247,10 +175,9 @@ class TextReader {
                                                   !is_numeric_field(first.front())))) &&
         std::none_of(
             rows.begin(), rows.end(), [&](const auto& row) { return row.size() == first.size(); });
-    width_ = is_odd && !has_only_bad_rows(first, below, rows) ? detect_column_count(below, dialect_)
-                                                              : first.size();
-    file_.table.columns = numbered_columns(width_, file_.name);
-    tile_ = RowTile(file_.table.columns);
+    make_columns(is_odd && !has_only_bad_rows(first, below, rows)
+                     ? detect_column_count(below, dialect_)
+                     : first.size());
     // R quotes column names even if they are numbers.
     const bool is_r_format = dialect_.delimiter == ' ' && buffer_.text().starts_with('"');
     const bool may_be_header = options_.format.has_header.value_or(
@@ -263,12 +190,7 @@ class TextReader {
     const bool ends_empty =
         std::all_of(rows.begin(), rows.end(), [](const auto& row) { return row.back().empty(); });
     first.emplace(ends_empty ? first.end() : first.begin());
-    set_names(file_.table, first);
-
-    file_.empty_rows = 0;
-    if (raw_ != nullptr) {
-      raw_->names = std::move(first);
-    }
+    take_names(first);
     buffer_.skip(buffer_.text().size() - below.size());
   }
 
@@ -334,7 +256,7 @@ class TextReader {
       if (how == FieldEnd::kDelimiter) {
         how = read_field(at, text.data() + text.size(), dialect_, unquoted_, field);
       }
-      tile_.set(n, Cell(), field, '.');
+      tile_.set(n, Cell(), field);
     }
   }
 
@@ -345,11 +267,11 @@ class TextReader {
     row.offset = bytes_done_;
     const char* at = start;
     const char delimiter = dialect_.delimiter;
-    std::size_t fields = delimiter == ' ' ? 0 : tile_.read_integers(at, end, delimiter);
-    // 0xFF never occurs in UTF-8, so that fractions reach parse_field() until one has decided.
-    while (!(tries_points_ ? tile_.read_numbers<true>(at, end, delimiter, '.', fields)
-                           : tile_.read_numbers(
-                                 at, end, delimiter, file_.decimal.value_or('\xFF'), fields))) {
+    std::size_t fields =
+        delimiter == ' ' || is_worksheet_ ? 0 : tile_.read_integers(at, end, delimiter);
+    while (is_worksheet_ ||
+           !(delimiter == ',' ? tile_.read_numbers<true>(at, end, ',', fields)
+                              : tile_.read_numbers<false>(at, end, delimiter, fields))) {
       const char* const begin = at;
       std::string_view field;
       const FieldEnd how = read_field(at, end, dialect_, unquoted_, field);
@@ -362,7 +284,8 @@ class TextReader {
       }
       row.quoted_lines += lines;
       if (fields < width_) {
-        parse_field(field, fields);
+        const Cell cell = parse_cell(field, file_.table.columns[fields].texts);
+        tile_.set(fields, cell, field, is_worksheet_ && *begin != '"');
       }
       ++fields;
       if (how == FieldEnd::kRow) {
@@ -374,56 +297,17 @@ class TextReader {
     return row;
   }
 
-  /// Returns whether only one of the model and the delimiter suggests decimal commas.
-  [[nodiscard]] bool has_disputed_points() const {
-    const TextFormat& format = options_.format;
-    return options_.has_independent_rows() &&
-           (format.decimal ? dialect_.delimiter == ',' && width_ > 1 &&
-                                 !std::ranges::contains(options_.explicit_options, "decimal")
-                           : !format.prefers_decimal_comma);
-  }
-
-  void parse_field(std::string_view field, std::size_t column) {
-    if (!file_.decimal && column < numeric_columns_.size() && numeric_columns_[column] &&
-        field.find_first_of(".,") != std::string_view::npos) {
-      Fields row(std::min<std::size_t>(width_, 2));  // Tables of one column have their own rule.
-      row.front() = field;
-      choose_decimal({&row, 1});
-      if (file_.decimal == ',' && dialect_.delimiter != ';') {
-        file_.table.notes.push_back(
-            {.code = "ambiguous_decimal",
-             .message =
-                 fmt::format("{}: line {} implies a decimal comma", file_.name, buffer_.line()),
-             .remedy = {"decimal", ".", "use {} if that is wrong"}});
-      }
-    }
-    const char decimal = file_.decimal.value_or('.');
-    TextPool& texts = file_.table.columns[column].texts;
-    if (decimal == ',' && field.contains('.') && !field.contains(',') && has_disputed_points()) {
-      // In no notation of this file, 1.234 stays a literal, which makes read_feature() check it.
-      const Cell cell = parse_cell(field, '.', texts);
-      tile_.set(column, cell, field, is_ambiguous(field) ? ',' : '.');
-      tries_points_ = tries_points_ || cell.is_number();
-      return;
-    }
-    const Cell cell = parse_cell(field, decimal, texts);
-    tile_.set(column, cell, field, decimal);
-    tries_points_ = tries_points_ && !(cell.is_number() && field.contains(','));
-  }
-
   TextBuffer buffer_;
   const ReadOptions& options_;
   RawRows* raw_;
-  std::set<std::string_view> expected_;  // Only for rows to predict.
+  bool is_worksheet_;
   std::vector<std::uint64_t>* lines_ = nullptr;
   std::size_t rows_left_ = 0;
   FileTable file_;
   Preamble preamble_;
   Dialect dialect_;
-  std::vector<bool> numeric_columns_;  // Columns whose later rows may fix the decimal separator.
-  std::size_t width_ = 0;              // Expected number of fields per row.
+  std::size_t width_ = 0;  // Expected number of fields per row.
   RowTile tile_;
-  bool tries_points_ = false;  // Whether the fast path expects disputed points. Affects only speed.
   RaggedRows ragged_;
   std::uint64_t bytes_done_ = 0;  // Bytes of the rows parsed so far.
   std::string unquoted_;
@@ -433,6 +317,14 @@ class TextReader {
 
 FileTable read_text_table(ByteInput& bytes, const ReadOptions& options, RawRows* raw) {
   TextReader reader(bytes, options, raw);
+  reader.detect_layout();
+  return reader.read();
+}
+
+FileTable read_worksheet_table(ByteInput& bytes, ReadOptions options, RawRows* raw) {
+  options.format.delimiter = ',';
+  options.format.encoding.clear();
+  TextReader reader(bytes, options, raw, /*is_worksheet=*/true);
   reader.detect_layout();
   return reader.read();
 }

@@ -15,14 +15,15 @@ namespace gradmill::table {
                                         const ReadOptions& options,
                                         RawRows* raw = nullptr);
 
+/// Like read_text_table(), for a worksheet as CSV, in which only text cells quote their numbers.
+[[nodiscard]] FileTable read_worksheet_table(ByteInput& bytes, ReadOptions options, RawRows* raw);
+
 /// What the start of a text file says about its rows.
 struct TextLayout {
   Dialect dialect;
   std::uint64_t width = 0;
   bool has_comments = false;
-  std::optional<char> decimal;
-  std::vector<std::uint8_t> numeric_columns;  ///< 1 for those whose rows may yet decide `decimal`.
-  std::uint64_t first_line = 1;               ///< Of the first row, which may be a header.
+  std::uint64_t first_line = 1;  ///< Of the first row, which may be a header.
 };
 
 /// Like read_text_table(), but stops after `rows` rows and describes them in `layout`. The notes

@@ -8,6 +8,7 @@
 #include "base/formats/text.h"
 #include "gradmill/options.h"
 #include "table/cell_text.h"
+#include "table/column_names.h"
 #include "table/read/formats/table_worker.h"
 #include "table/read/source/names.h"
 
@@ -16,6 +17,9 @@ namespace {
 
 /// The type of a nested column in the first chunk.
 constexpr std::string_view kArrowNested = "nested";
+/// The kinds of a column in a later chunk. Any other has text.
+constexpr std::size_t kArrowDoubles = 0;
+constexpr std::size_t kArrowDecimals = 2;
 
 void require_valid_chunk(bool is_valid) {
   if (!is_valid) {
@@ -59,11 +63,12 @@ class ArrowChunk {
 
 /// The worker sends nested columns as missing values, which is acceptable only if they are unused.
 void check_nested_columns(ArrowChunk chunk, const ReadOptions& options, const std::string& file) {
-  const std::vector<std::string_view> names = chunk.strings();
+  const std::vector<std::string_view> given = chunk.strings();
+  const Fields names = match_names({given.begin(), given.end()}, options.expected);
   const std::vector<std::string_view> types = chunk.strings();
   require_valid_chunk(types.size() == names.size());
   for (std::size_t n = 0; n < names.size(); ++n) {
-    const std::string name(names[n]);
+    const std::string& name = names[n];
     if (types[n] == kArrowNested && options.needs_column(name, n)) {
       throw invalid_input(
           Diagnostic{.code = "nested_column",
@@ -99,8 +104,10 @@ class ArrowTableBuilder {
     const std::size_t rows = chunk.integer();
     for (std::size_t n = 0; n < table_.columns.size(); ++n) {
       Column& column = table_.columns[n];
-      column.cells.append(chunk.integer() == 0 ? number_cells(chunk, rows, column)
-                                               : string_cells(chunk, rows, column));
+      const std::size_t kind = chunk.integer();
+      column.cells.append(kind == kArrowDoubles
+                              ? number_cells(chunk, rows, column)
+                              : string_cells(chunk, rows, column, kind == kArrowDecimals));
     }
   }
 
@@ -115,11 +122,14 @@ class ArrowTableBuilder {
       // Adding zero turns -0 into 0.
       cells[row] = std::isfinite(numbers[row]) ? Cell::of_number(numbers[row] + 0.0) : Cell();
     }
-    column.spellings.reset(column.cells.size());
+    column.spellings.record_exact(column.cells.size());
     return cells;
   }
 
-  std::vector<Cell> string_cells(ArrowChunk& chunk, std::size_t rows, Column& column) {
+  std::vector<Cell> string_cells(ArrowChunk& chunk,
+                                 std::size_t rows,
+                                 Column& column,
+                                 bool is_exact) {
     const std::vector<std::string_view> strings = chunk.strings();
     const std::vector<std::uint32_t> indices = chunk.values<std::uint32_t>(rows);
     for (const std::uint32_t index : indices) {
@@ -129,12 +139,13 @@ class ArrowTableBuilder {
     input_.check_size(csv_bytes_);
     std::vector<Cell> distinct(strings.size());
     for (std::size_t n = 0; n < strings.size(); ++n) {
-      distinct[n] = parse_cell(strings[n], '.', column.texts);
+      distinct[n] = parse_cell(strings[n], column.texts);
     }
     std::vector<Cell> cells(rows);
     for (std::size_t row = 0; row < rows; ++row) {
       cells[row] = distinct[indices[row]];
-      column.spellings.record(column.cells.size() + row, cells[row], strings[indices[row]]);
+      column.spellings.record(
+          column.cells.size() + row, cells[row], strings[indices[row]], is_exact);
     }
     return cells;
   }
@@ -162,7 +173,7 @@ Table read_through_worker(ByteInput& input,
 }  // namespace
 
 Table read_arrow_table(ByteInput& input, const ReadOptions& options) {
-  TableWorker reader(TableWorker::Library::kArrow, input.name());
+  TableWorker reader(TableWorker::Library::kArrow, input.name(), options.stop);
   return read_through_worker(input, options, {{"op", "read_arrow"}}, reader);
 }
 

@@ -25,7 +25,6 @@ bool ends_with_any(std::string_view name, std::string_view endings) {
 /// Writes the original text of all columns as CSV.
 RawRows raw_rows_of(const Table& table) {
   RawRows raw;
-  raw.decimal = '.';
   for (const Column& column : table.columns) {
     raw.names.push_back(column.name);
   }
@@ -49,7 +48,9 @@ FileTable read_unzipped(ByteInput& input, const ReadOptions& options, RawRows* r
   if (format != FileFormat::kArrow && format != FileFormat::kJsonLines) {
     return read_text_table(input, options, raw);
   }
-  options.reject_explicit({"delimiter", "decimal", "header", "encoding"}, input.name());
+  options.reject_explicit({"delimiter", "header", format == FileFormat::kArrow ? "encoding" : ""},
+                          input.name());
+  input.stop_on(options.stop);
   FileTable file;
   file.name = input.name();
   file.table = format == FileFormat::kArrow ? read_arrow_table(input, options)
@@ -137,16 +138,13 @@ FileTable read_any_format(ByteInput& input, const ReadOptions& options, RawRows*
   if (detect_file_format(input.start()) != FileFormat::kZip) {
     return read_unzipped(input, options, raw);
   }
+  input.stop_on(options.stop);
   ZippedInput zipped = open_zipped(input, options.sheet);
   if (!zipped.is_worksheet) {
     return read_unzipped(zipped.bytes, options, raw);
   }
-  options.reject_explicit({"delimiter", "decimal", "encoding"}, input.name());
-  ReadOptions of_worksheet = options;
-  of_worksheet.format.delimiter = ',';
-  of_worksheet.format.decimal = '.';
-  of_worksheet.format.encoding.clear();
-  FileTable file = read_text_table(zipped.bytes, of_worksheet, raw);
+  options.reject_explicit({"delimiter", "encoding"}, input.name());
+  FileTable file = read_worksheet_table(zipped.bytes, options, raw);
   if (!zipped.hidden_sheets.empty()) {
     file.table.notes.push_back(
         {.code = "sheets_ignored",

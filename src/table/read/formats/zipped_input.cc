@@ -62,8 +62,8 @@ class ZipEntrySource final : public ChunkedSource {
 
 class WorksheetSource final : public ChunkedSource {
  public:
-  WorksheetSource(const Descriptor& file, const std::string& name, const std::string& sheet)
-      : worker_(TableWorker::Library::kCalamine, name),
+  WorksheetSource(const Descriptor& file, const ByteInput& archive, const std::string& sheet)
+      : worker_(TableWorker::Library::kCalamine, archive.name(), archive.stop()),
         hidden_sheets_(worker_.start({{"op", "read_workbook"}, {"sheet", to_utf8(sheet)}}, file)
                            .text("hidden_sheets")) {}
 
@@ -132,7 +132,7 @@ ZippedInput open_zipped(ByteInput& archive, const std::string& sheet) {
       return {ByteInput(std::make_unique<ZipEntrySource>(std::move(zip), index), name, bytes_max)};
     }
   }  // Closes the reader, which would share its file offset with the worker.
-  auto source = std::make_unique<WorksheetSource>(file, name, sheet);
+  auto source = std::make_unique<WorksheetSource>(file, archive, sheet);
   std::string hidden_sheets = source->hidden_sheets();
   return {ByteInput(std::move(source), name, bytes_max), true, std::move(hidden_sheets)};
 }

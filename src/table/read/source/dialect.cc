@@ -4,9 +4,10 @@
 #include <cstddef>
 #include <map>
 #include <optional>
+#include <span>
 
 #include "table/cell_text.h"
-#include "table/read/source/decimal_separator.h"
+#include "table/separators.h"
 
 namespace gradmill::table {
 namespace {
@@ -57,6 +58,28 @@ const char* end_of_plain(const char* at, const char* end, const Dialect& dialect
   return at;
 }
 
+/// Like read_quoted(), if a backslash escapes quotes and backslashes.
+std::optional<std::string_view> read_escaped(const char*& at,
+                                             const char* end,
+                                             const Dialect& dialect,
+                                             std::string& unquoted) {
+  unquoted.clear();
+  for (const char* next = at; next != end; ++next) {
+    const char after = next + 1 == end ? '\0' : next[1];
+    // R's write.table, whose delimiter is a space, leaves backslashes as they are.
+    const bool is_escape =
+        *next == '\\' && (after == '"' || (after == '\\' && dialect.delimiter != ' '));
+    if (is_escape || (*next == '"' && after == '"')) {
+      ++next;
+    } else if (*next == '"') {
+      at = next + 1;
+      return unquoted;
+    }
+    unquoted += *next;
+  }
+  return std::nullopt;
+}
+
 /// Reads a quoted field from just past its opening quote. Returns nullopt if it is unterminated.
 std::optional<std::string_view> read_quoted(const char*& at,
                                             const char* end,
@@ -70,11 +93,14 @@ std::optional<std::string_view> read_quoted(const char*& at,
     if (quote == end) {
       return std::nullopt;
     }
-    // In space-delimited files a backslash escapes a quote, as in R's write.table.
-    if (dialect.delimiter == ' ' && quote[-1] == '\\') {
-      unquoted.append(copied, quote - 1) += '"';
-      at = copied = quote + 1;
-      continue;
+    const auto is_malformed = [&] {
+      const char* next = quote + 1;
+      skip_blanks(next, end, dialect);
+      return next != end && quote[1] != '"' && *next != dialect.delimiter && !ends_row(*next);
+    };
+    if ((dialect.has_escapes && std::find(at, quote, '\\') != quote) ||
+        (quote[-1] == '\\' && (dialect.delimiter == ' ' || is_malformed()))) {
+      return read_escaped(at = begin, end, dialect, unquoted);
     }
     if (quote + 1 == end || quote[1] != '"') {
       at = quote + 1;
@@ -98,6 +124,8 @@ std::size_t most_common_width(const std::vector<Fields>& rows) {
   return width;
 }
 
+constexpr double kPlausibleName = 0.75;
+
 /// Scores from 0 to 1 how much a field looks like a value. Splitting on the wrong delimiter leaves
 /// quotes and the real delimiter inside fields. Row widths alone are not enough: lines like 3,5;2,1
 /// split as consistently on commas as on semicolons.
@@ -108,33 +136,55 @@ double plausibility_of(const std::string& field) {
   if (field.contains('"')) {
     return 0;
   }
-  return field.find_first_of(",;\t|") == std::string::npos ? 0.75 : 0.25;
+  return field.find_first_of(",;\t|") == std::string::npos ? kPlausibleName : 0.25;
 }
 
 /// Measures how well a candidate delimiter splits a sample.
 struct SplitScore {
-  /// Fraction of rows with the most common width; 0 if that width is 1.
+  /// Fraction of the body's rows with the most common width; 0 if that width is 1.
   double consistency = 0;
-  double plausibility = 0;  ///< Mean plausibility score of the fields.
+  double plausibility = 0;  ///< Mean plausibility score of the body's fields.
+  std::size_t titles = 0;   ///< The rows above the body.
 
   /// Returns the combined score. Perfect consistency earns a bonus, because a single mismatched row
   /// may be the header, which is stronger evidence than a data row.
   [[nodiscard]] double total() const {
-    return consistency + plausibility + (consistency == 1 ? 0.25 : 0);
+    const double bonus = titles == 0 ? 0.25 : 0.1 / static_cast<double>(titles);
+    return consistency + plausibility + (consistency == 1 ? bonus : 0);
   }
 };
 
-SplitScore score_split(std::string_view sample, char delimiter) {
-  const std::vector<Fields> rows = sample_rows(sample, {delimiter});
-  const std::size_t width = most_common_width(rows);
+/// Returns the index of the first row of the body: a header of the given `width` above a number, or
+/// else a run of rows with that width. Returns 0 if there is neither.
+std::size_t start_of_body(std::span<const Fields> rows, std::size_t width) {
+  const auto has_width = [&](const Fields& row) { return row.size() == width; };
+  const auto has_number = [](const Fields& row) {
+    return std::ranges::any_of(row, is_numeric_field);
+  };
+  constexpr std::size_t kRun = 4;
+  for (std::size_t n = 0; n + 1 < rows.size(); ++n) {
+    const std::span<const Fields> run = rows.subspan(n, std::min(kRun, rows.size() - n));
+    if (std::ranges::all_of(run, has_width) &&
+        (run.size() == kRun || (!has_number(run[0]) && has_number(run[1])))) {
+      return n;
+    }
+  }
+  return 0;
+}
+
+SplitScore score_split(std::string_view sample, const Dialect& dialect) {
+  const std::vector<Fields> all = sample_rows(sample, dialect);
+  const std::size_t width = most_common_width(all);
   if (width == 1) {
     return {};
   }
   // R omits the row name column from the header.
-  const bool has_row_names = rows[0].size() + 1 == width &&
-                             (width > 2 || sample.starts_with('"')) &&
-                             plausibility_of(rows[0][0]) > 0.5;
-  double even = has_row_names ? 1 : 0;
+  const bool has_row_names = all[0].size() + 1 == width && (width > 2 || sample.starts_with('"')) &&
+                             plausibility_of(all[0][0]) > 0.5;
+  const std::size_t start = start_of_body(all, width);
+  const std::size_t titles = has_row_names && start == 1 ? 0 : start;
+  const std::span<const Fields> rows = std::span(all).subspan(titles);
+  double even = has_row_names && titles == 0 ? 1 : 0;
   double plausible = 0;
   double fields = 0;
   for (const Fields& row : rows) {
@@ -145,8 +195,31 @@ SplitScore score_split(std::string_view sample, char delimiter) {
     }
   }
   // A character that does not split the header is probably part of the values.
-  const bool is_in_values = rows[0].size() == 1 && !has_row_names;
-  return {even / static_cast<double>(rows.size()), plausible / fields / (is_in_values ? 2 : 1)};
+  const bool has_header = titles > 0 && std::ranges::all_of(rows[0], [](const std::string& field) {
+                            return plausibility_of(field) == kPlausibleName;
+                          });
+  const bool is_in_values =
+      all[titles - std::min<std::size_t>(1, titles)].size() == 1 && !has_row_names && !has_header;
+  return {
+      even / static_cast<double>(rows.size()), plausible / fields / (is_in_values ? 2 : 1), titles};
+}
+
+/// Returns whether the quotes of `sample` are escaped with backslashes, and not doubled.
+bool has_backslash_escapes(std::string_view sample, char delimiter) {
+  if (delimiter == ' ' || !sample.contains("\\\"")) {
+    return false;
+  }
+  // Complete rows of one width are the evidence. The wrong reading merges or splits some of them.
+  const auto regular_rows = [&](const Dialect& dialect) {
+    const std::vector<Fields> rows = first_rows(sample, dialect, SIZE_MAX);
+    return std::ranges::count(rows, most_common_width(rows), &Fields::size);
+  };
+  const auto with_escapes = regular_rows({delimiter, true});
+  const auto without = regular_rows({delimiter});
+  const std::size_t after = sample.find("\\\"") + 2;
+  const bool is_inside_text = after < sample.size() && sample[after] != '"' &&
+                              sample[after] != delimiter && !ends_row(sample[after]);
+  return with_escapes > without || (with_escapes == without && is_inside_text);
 }
 
 /// Returns whether the sample is one named column of numbers with decimal commas, as exported by a
@@ -167,9 +240,9 @@ bool is_column_of_fractions(std::string_view sample) {
   std::size_t fractions = 0;
   std::size_t counted = 0;
   for (std::size_t n = first; n < whole.size(); ++n) {
-    const Vote vote =
-        whole[n].size() == 1 && split[n].size() > 1 ? vote_of(whole[n][0]) : Vote::kText;
-    fractions += vote == Vote::kComma || vote == Vote::kAmbiguousComma ? 1 : 0;
+    const std::optional<NumberForm> form =
+        whole[n].size() == 1 && split[n].size() > 1 ? number_form(whole[n][0]) : std::nullopt;
+    fractions += form && (form->proven.comma == Use::kDecimals || form->ambiguous == ',') ? 1 : 0;
     counted += split[n][0] == std::to_string(n) ? 1 : 0;
   }
   return first > 0 && 4 * fractions >= whole.size() &&
@@ -270,7 +343,7 @@ std::vector<Fields> first_rows(std::string_view text, const Dialect& dialect, st
 
 Dialect detect_dialect(std::string_view sample, std::optional<char> delimiter) {
   if (delimiter) {
-    return {*delimiter};
+    return {*delimiter, has_backslash_escapes(sample, *delimiter)};
   }
   Dialect dialect;
   SplitScore best;
@@ -278,19 +351,20 @@ Dialect detect_dialect(std::string_view sample, std::optional<char> delimiter) {
     // Spaces also occur inside text and dates, so use them only if no other delimiter fits.
     const bool is_last_resort = candidate == ' ';
     if (!sample.contains(candidate) ||
-        (is_last_resort && best.consistency == 1 && best.plausibility > 0.5)) {
+        (is_last_resort && best.consistency == 1 && best.titles == 0 && best.plausibility > 0.5)) {
       continue;
     }
-    const SplitScore split = score_split(sample, candidate);
+    const Dialect tried = {candidate, has_backslash_escapes(sample, candidate)};
+    const SplitScore split = score_split(sample, tried);
     const bool is_clear =
         split.plausibility > best.plausibility || split.consistency > best.consistency + 0.4;
     if (split.total() > best.total() &&
         (!is_last_resort || (is_clear && !is_column_of_sentences(sample)))) {
-      dialect.delimiter = candidate;
+      dialect = tried;
       best = split;
     }
   }
-  // For a single column, ';' leaves rows unsplit and makes the decimal comma the default.
+  // For a single column, ';' leaves rows unsplit.
   return dialect.delimiter == ',' && is_column_of_fractions(sample) ? Dialect{';'} : dialect;
 }
 

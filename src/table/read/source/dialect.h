@@ -16,13 +16,16 @@ using Fields = std::vector<std::string>;
 
 struct Dialect {
   char delimiter = ',';  ///< Field delimiter. A space means any run of spaces and tabs.
+  /// Whether a backslash escapes a quote in a quoted field, as Spark writes it. Otherwise it does
+  /// so only in a field that would be malformed.
+  bool has_escapes = false;
 
   friend bool operator==(const Dialect&, const Dialect&) = default;
 };
 
 /// Detects the CSV dialect from `sample`, the start of a file, which may end mid-row. Unless
 /// `delimiter` is given, picks the delimiter that best yields equally wide rows of plausible
-/// values.
+/// values, below any titles.
 [[nodiscard]] Dialect detect_dialect(std::string_view sample, std::optional<char> delimiter = {});
 
 /// Returns up to 200 rows from the start of `sample`, excluding comment lines.

@@ -1,7 +1,6 @@
 // The intermediate result of reading one file of a possibly multi-file table.
 #pragma once
 
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -11,7 +10,7 @@
 namespace gradmill::table {
 
 /// A parsed file before header detection. The detection uses the rows of all files, so until
-/// join_files() runs, a possible header is stored as a data row.
+/// a FileJoiner has them, a possible header is stored as a data row.
 struct FileTable {
   std::string name;  ///< The file name to use in messages.
   Table table;
@@ -20,7 +19,6 @@ struct FileTable {
   /// Number of rows at the start of a file whose fields are all empty. They are omitted from the
   /// parsed table, and restored if the file turns out to have no header.
   std::size_t empty_rows = 0;
-  std::optional<char> decimal;  ///< The decimal separator used for parsing, if known.
 };
 
 }  // namespace gradmill::table

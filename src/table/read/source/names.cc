@@ -13,7 +13,8 @@
 #include "base/formats/text.h"
 #include "base/number.h"
 #include "table/cell_text.h"
-#include "table/text_input.h"
+#include "table/column_names.h"
+#include "table/unicode.h"
 
 namespace gradmill::table {
 namespace {
@@ -168,7 +169,7 @@ bool is_subset_of_names(const Fields& row, std::span<const std::string> names) {
     if (field.empty()) {
       continue;
     }
-    const auto name = unused.extract(to_utf8(field));
+    const auto name = unused.extract(field);
     if (name.empty()) {
       return false;
     }
@@ -202,12 +203,12 @@ std::vector<Column> numbered_columns(std::size_t count, const std::string& file)
 void set_names(Table& table, const Fields& names) {
   std::set<std::string> taken;
   for (const std::string& name : names) {
-    taken.insert(to_utf8(name));
+    taken.insert(normalized_text(name));
   }
   std::map<std::string, std::size_t> repeats;
   bool is_reported = false;
   for (std::size_t n = 0; n < names.size(); ++n) {
-    std::string name = to_utf8(names[n]);
+    std::string name = normalized_text(names[n]);
     if (name.empty()) {
       name = n == 0 ? "row" : std::to_string(n + 1);
       while (taken.contains(name)) {
@@ -267,16 +268,14 @@ bool first_row_is_header(const Table& table,
   if (first_row.empty() || table.rows() == 0) {
     return false;
   }
-  std::set<std::string> fields;
-  for (const std::string& field : first_row) {
-    fields.insert(to_utf8(field));
-  }
+  const Fields matched = expected.empty() ? Fields() : match_names(first_row, expected);
+  const std::set<std::string_view> fields(matched.begin(), matched.end());
   const auto found = std::count_if(expected.begin(), expected.end(), [&](const std::string& name) {
     return fields.contains(name);
   });
   const bool expects_text_names = !std::all_of(expected.begin(), expected.end(), is_numeric_field);
   if (expects_text_names &&
-      (found == std::ssize(expected) || is_subset_of_names(first_row, expected))) {
+      (found == std::ssize(expected) || is_subset_of_names(matched, expected))) {
     return true;
   }
   if (!expected.empty() && repeats_one_value(first_row)) {
