@@ -21,7 +21,7 @@ export const FORM_TEXT: Record<Exclude<keyof Training, Submission>, [caption: st
   delimiter: ["Delimiter", "The character between fields, or “tab” or “space”."],
   decimal: ["Decimal separator", "A point or a comma."],
   header: ["First row has names", "Choose “no” if the table starts with data."],
-  encoding: ["Character encoding", "For example, latin1 or shift_jis."],
+  encoding: ["Character encoding", "UTF-8 by default. For example, cp1252 or shift_jis."],
   na_values: ["Missing-value markers", "Separated by commas. They replace the usual ones, such as NA and NULL."],
   date_format: ["Date format", "For example, %d/%m/%Y for 31/12/2025."],
   sheet: ["Worksheet", "The sheet to read from an Excel workbook."],

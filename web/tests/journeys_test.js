@@ -191,6 +191,25 @@ describe("a new user of the web UI", () => {
     await shoot("table-predictions");
   });
 
+  it("chooses the encoding and the decimal separator where a file does not say them", async () => {
+    const lines = Array.from({ length: 60 }, (_, n) => `${1 + (n % 2) * 5}.${100 + n};${n % 2 ? "café" : "thé"}`);
+    const file = Buffer.from(["Größe;y", ...lines].join("\r\n"), "latin1");
+    await follow("Train");
+    await upload("Choose a file", "drinks.csv", file);
+    await see("line 1 is not valid UTF-8");
+    await page.getByLabel("The file is written in").selectOption("cp1252");
+    await see("could be 1100 or 1.1");
+    await press("Decimals follow a comma: 1.234,5");
+    await see("2 classes in 60 rows");
+    await see("café");
+    await train("drinks@1", 95);
+    // Chromium logs the refusal that asks for the encoding.
+    assert.deepEqual(
+      problems.splice(0).filter((text) => !text.includes("status of 400")),
+      [],
+    );
+  });
+
   it("trains on a frozen backbone and classifies images", async () => {
     await follow("Train");
     await page.getByLabel("Choose a folder").setInputFiles(writeImages("frozen", imageNumbers(0, 20)));

@@ -19,6 +19,7 @@ import {
   useSlice,
   Warning,
 } from "../parts/basics";
+import { diagnosticOf, FormatChoice } from "../parts/format_choice";
 import { BackboneSelect, PreparationProgress, TEXT_BACKBONE } from "../parts/pretrained";
 import { Preview } from "../parts/preview";
 import { NO_RUN_TEXT, runFields, RunFields } from "../parts/run_details";
@@ -275,6 +276,7 @@ export function TrainPage({ id }: { id: string }) {
           {error && <a href={link("train")}>Choose another table</a>}
         </Title>
         <ErrorMessage error={error} />
+        <FormatChoice diagnostic={diagnosticOf(error)} values={overrides} onChange={setOverrides} />
         {error && <FileFormatOptions values={overrides} onChange={setOverrides} />}
       </>
     );
@@ -351,6 +353,7 @@ export function TrainPage({ id }: { id: string }) {
         {textBackbone && extras.data?.text_message && <ErrorMessage error={new Error(extras.data.text_message)} />}
         <PreparationProgress of={preparation.running} />
         <ErrorMessage error={error ?? (diagnostic ? { ...diagnostic, diagnostic } : action.error)} />
+        <FormatChoice diagnostic={diagnosticOf(error) ?? diagnostic} values={overrides} onChange={setOverrides} />
         {diagnostic && Object.keys(overrides).length > 0 && (
           <button onClick={() => setOverrides(lastGood.current.overrides)}>Undo change</button>
         )}

@@ -7,12 +7,30 @@ import { uploadImagesToPredict, type ChosenFile } from "../api/image_sets";
 import { saveStored } from "../api/storage";
 import { link } from "../text";
 import { ErrorMessage, FileButton, FilesButton, Form, Warning } from "./basics";
+import { diagnosticOf, EncodingChoice, inUtf8 } from "./format_choice";
 
 type Props = { version: string };
 
+/** Runs `send` on a chosen file. `choice` offers to send it again if it has another encoding. */
+function useTableFile({ act, error }: ReturnType<typeof useAction>, send: (file: File) => Promise<void>) {
+  const [last, setLast] = useState<File>();
+  const onFile = (file: File) => {
+    setLast(file);
+    act(() => send(file));
+  };
+  const choice = last && (
+    <EncodingChoice
+      diagnostic={diagnosticOf(error)}
+      onChoose={(encoding) => act(async () => send(await inUtf8(last, encoding)))}
+    />
+  );
+  return { onFile, choice };
+}
+
 /** Uploads a table or, with `images`, a folder, and opens the job that predicts it. */
 export function PredictAsJob({ version, images }: Props & { images?: boolean }) {
-  const { act, busy, error } = useAction();
+  const action = useAction();
+  const { act, busy, error } = action;
   const [share, setShare] = useState(0);
   const submit = async (data_id: string, warnings: string[] = [], output?: string) => {
     const job = await unwrap(api.POST("/api/v1/jobs:predict", { body: { model: version, data_id, output } }));
@@ -24,6 +42,7 @@ export function PredictAsJob({ version, images }: Props & { images?: boolean }) 
     // The directory keeps the file from becoming a new version of a training table.
     await submit(storeReference(await putFile(`to-predict/${file.name}`, file, setShare)));
   };
+  const chosen = useTableFile(action, submitFile);
   const submitFolder = async (files: ChosenFile[]) => {
     setShare(0);
     const { prefix, skipped } = await uploadImagesToPredict(files, setShare);
@@ -38,7 +57,7 @@ export function PredictAsJob({ version, images }: Props & { images?: boolean }) 
         ) : images ? (
           <FilesButton folder text="Predict a folder…" onFiles={(files) => act(() => submitFolder(files))} />
         ) : (
-          <FileButton text="Predict a whole file…" onFile={(file) => act(() => submitFile(file))} />
+          <FileButton text="Predict a whole file…" onFile={chosen.onFile} />
         )}
         <span class="hint">
           {!busy
@@ -65,12 +84,13 @@ export function PredictAsJob({ version, images }: Props & { images?: boolean }) 
         </details>
       )}
       <ErrorMessage error={error} />
+      {chosen.choice}
     </>
   );
 }
 
 function AsRequest({ version }: Props) {
-  const { act, error } = useAction();
+  const action = useAction();
   const [result, setResult] = useState<{ name: string; warnings: string }>();
   const predict = async (file: File) => {
     setResult(undefined);
@@ -88,17 +108,19 @@ function AsRequest({ version }: Props) {
     setResult({ name: file.name, warnings });
     saveAs(table, `${file.name.replace(/\.\w+$/, "")}-predictions.csv`);
   };
+  const chosen = useTableFile(action, predict);
   return (
     <>
       <div class="row">
-        <FileButton text="Predict a whole file…" onFile={(file) => act(() => predict(file))} />
+        <FileButton text="Predict a whole file…" onFile={chosen.onFile} />
         <span class="hint" aria-live="polite">
           {result
             ? `Downloaded predictions for ${result.name}.`
             : "Downloads a copy of a CSV file of up to 8 MB, with a prediction added to each row."}
         </span>
       </div>
-      <ErrorMessage error={error} />
+      <ErrorMessage error={action.error} />
+      {chosen.choice}
       <Warning text={result?.warnings ?? ""} />
     </>
   );
