@@ -79,10 +79,10 @@ bool is_letter(char byte) { return (byte | 0x20) >= 'a' && (byte | 0x20) <= 'z';
 
 /// Removes fractional seconds, which strptime() cannot parse, from `text` and returns them.
 double cut_fraction(std::string& text) {
-  const std::size_t point = text.find_last_of(".,");
+  const std::size_t point = text.contains('.') || text.contains(',') ? text.find_last_of(".,") : 0;
   const std::size_t colon = text.rfind(':', point);
   constexpr std::size_t kSeconds = 3;  // ":59"
-  if (point == std::string::npos || colon == std::string::npos || point - colon != kSeconds) {
+  if (colon == std::string::npos || point - colon != kSeconds) {
     return 0;
   }
   std::size_t end = point + 1;
@@ -159,13 +159,18 @@ class DateScanner {
 
   /// Consumes a time such as "T09:30:15+02:00", " 9:30 pm" or ", 24:00 CET".
   bool take_time(bool follows_date) {
-    if (follows_date && !take("T") && !take(", ") && *at_ != ' ') {
+    if (follows_date && *at_ != ' ' && !take("T") && !take(", ")) {
       return false;
     }
-    if (follows_date && (take(" 24:00:00") || take(" 24:00"))) {
+    if (follows_date && std::string_view(at_).contains("24:00") &&
+        (take(" 24:00:00") || take(" 24:00"))) {
       parts_.tm_hour = 24;
     } else if (!take("%H:%M:%S") && !take("%H:%M")) {
       return false;
+    }
+    if (is_at_end()) {  // The usual case needs no further calls.
+      has_offset_ = false;
+      return true;
     }
     take("\u202F");
     if (const bool is_morning = take(" AM") || take(" am");

@@ -98,6 +98,13 @@ bool NumberForms::shows_nothing() const {
          std::ranges::none_of(of_literals_, [](const auto& form) { return form.has_value(); });
 }
 
+bool NumberForms::may_all_be_fractions(char decimal) const {
+  const char other = other_separator(decimal);
+  return !may_be_ambiguous(other) && std::ranges::none_of(of_literals_, [&](const auto& form) {
+    return form && (form->proven.of(other) != Use::kUnknown || form->proven.of_thousands() != 0);
+  });
+}
+
 std::optional<NumberForm> NumberForms::at(std::size_t row, Cell cell) const {
   const Cell style = column_.spellings.style(row, cell);
   if (style.is_text()) {

@@ -53,6 +53,8 @@ class NumberForms {
   [[nodiscard]] bool may_be_ambiguous(char separator) const;
   /// Returns whether the column's numbers are exact, or are all written without a separator.
   [[nodiscard]] bool shows_nothing() const;
+  /// Returns whether every separator is `decimal`, and none can only separate thousands.
+  [[nodiscard]] bool may_all_be_fractions(char decimal) const;
   /// Returns the form of the number `cell` in `row`, or nullopt if it is exact; see Notation.
   [[nodiscard]] std::optional<NumberForm> at(std::size_t row, Cell cell) const;
 

@@ -22,7 +22,10 @@ struct Tally {
   std::uint64_t rows = 0;
   std::size_t first = 0;
 
-  void add(std::size_t row) { first = rows++ == 0 ? row : first; }
+  void add(std::size_t row, std::size_t count) {
+    first = rows == 0 ? row : first;
+    rows += count;
+  }
 };
 
 /// The numbers that have one of the separators.
@@ -61,15 +64,16 @@ struct ColumnTally {
            (other.proven() == Use::kThousands ? other.thousands.rows : 0);
   }
 
-  void add(const NumberForm& form, std::size_t row) {
-    integers += form.ambiguous == 0 && form.proven == Separators() ? 1U : 0U;
+  /// Counts `row` as `count` rows.
+  void add(const NumberForm& form, std::size_t row, std::size_t count) {
+    integers += form.ambiguous == 0 && form.proven == Separators() ? count : 0;
     for (const char separator : {'.', ','}) {
       SeparatorTally& tally = separator == '.' ? point : comma;
       if (form.ambiguous == separator) {
-        tally.ambiguous.add(row);
+        tally.ambiguous.add(row, count);
         tally.has_final_zero = tally.has_final_zero || form.ends_in_zero;
       } else if (const Use use = form.proven.of(separator); use != Use::kUnknown) {
-        (use == Use::kDecimals ? tally.decimals : tally.thousands).add(row);
+        (use == Use::kDecimals ? tally.decimals : tally.thousands).add(row, count);
       }
     }
   }
@@ -85,24 +89,37 @@ ColumnTally tally_separators(const Column& column) {
       has_quantities = true;
     }
   }
-  ColumnTally tally;
   if (forms.shows_nothing() && !has_quantities) {
-    return tally;
+    return {};
   }
-  std::uint64_t numbers = 0;
-  std::uint64_t words = 0;
-  for (std::size_t row = 0; const Cell cell : column.cells) {
-    if (!cell.is_missing()) {
-      const auto form = cell.is_text() ? of_texts[cell.text()] : forms.at(row, cell);
-      ++(form || cell.is_number() ? numbers : words);
-      if (form) {
-        tally.add(*form, row);
+  const auto tally_every = [&](std::size_t step) {
+    ColumnTally tally;
+    std::uint64_t numbers = 0;
+    std::uint64_t words = 0;
+    for (std::size_t row = 0; row < column.cells.size(); row += step) {
+      if (const Cell cell = column.cells[row]; !cell.is_missing()) {
+        const auto form = cell.is_text() ? of_texts[cell.text()] : forms.at(row, cell);
+        ++(form || cell.is_number() ? numbers : words);
+        if (form) {
+          tally.add(*form, row, step);
+        }
       }
     }
-    ++row;
+    tally.is_numeric = numbers >= words;
+    return tally;
+  };
+  // Where no row can contradict them, clear fractions in a sample make the other rows irrelevant.
+  constexpr std::size_t kSampleRows = 4096;
+  const std::size_t step = column.cells.size() / kSampleRows | 1U;
+  for (const char decimal : {'.', ','}) {
+    if (step > 1 && !has_quantities && forms.may_all_be_fractions(decimal)) {
+      const ColumnTally sample = tally_every(step);
+      if (kAmbiguousPerTypo * sample.of(decimal).decimals.rows >= 2 * column.cells.size()) {
+        return sample;
+      }
+    }
   }
-  tally.is_numeric = numbers >= words;
-  return tally;
+  return tally_every(1);
 }
 
 class SeparatorChooser {
