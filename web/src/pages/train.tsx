@@ -357,7 +357,7 @@ export function TrainPage({ id }: { id: string }) {
         {diagnostic && Object.keys(overrides).length > 0 && (
           <button onClick={() => setOverrides(lastGood.current.overrides)}>Undo change</button>
         )}
-        {!schema && (
+        {!schema && !diagnostic?.code.startsWith("ambiguous_") && (
           <p class="hint">
             Features must be numeric, dates, categorical (such as towns or colours) or free text. Choose another column
             or table.

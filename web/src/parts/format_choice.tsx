@@ -49,6 +49,13 @@ export async function inUtf8(file: File, encoding: string): Promise<File> {
 
 function readings({ code, remedy }: Diagnostic): [string, Training][] {
   if (code === "ambiguous_missing") return [["It is a class", { na_values: [] }]];
+  if (code === "ambiguous_dates" && remedy?.value) {
+    const format = remedy.value.replace(/^%[dm](.)%[dm]/, "%d$1%m");
+    return [
+      ["The day comes first", { date_format: format }],
+      ["The month comes first", { date_format: format.replace(/^%d(.)%m/, "%m$1%d") }],
+    ];
+  }
   if (remedy?.option !== "decimal") return [];
   return [
     ["Decimals follow a comma: 1.234,5", { decimal: "," }],
