@@ -280,13 +280,11 @@ class AutoRegressor(MultiOutputMixin, RegressorMixin, AutoEstimator):
         return outputs[:, 0] if outputs.shape[1] == 1 else outputs
 
     def _check_targets(self, y: Any) -> NDArray[Any]:
-        values: NDArray[Any]
-        try:
-            values = check_array(y, dtype=np.float64, ensure_2d=False, input_name="y")
-        except ValueError:  # The engine reads strings such as "18%" or "5 kW" as in a file.
-            values = check_array(y, dtype=None, ensure_2d=False, input_name="y")
-            if not all(isinstance(value, str) for value in values.flat):
-                raise
+        # The engine reads strings such as "18%" or "56.900" as in a file.
+        given = np.asarray(y)
+        is_text = given.dtype.kind in "OU" and all(isinstance(value, str) for value in given.flat)
+        dtype = None if is_text else np.float64
+        values: NDArray[Any] = check_array(y, dtype=dtype, ensure_2d=False, input_name="y")
         return values.reshape(len(values), -1)
 
     def _add_target(self, data: _core.Dataset, name: str, values: NDArray[Any]) -> None:

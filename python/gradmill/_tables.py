@@ -94,6 +94,8 @@ class Table:
         elif is_record_list(X):
             table = _read_records(X)
         else:
+            if isinstance(X, np.ma.MaskedArray):
+                X = np.where(np.ma.getmaskarray(X), np.nan if X.dtype.kind == "f" else None, X)
             matrix = check_array(X, dtype=None, ensure_all_finite=False, input_name="X")
             table = Table(matrix.shape, matrix.T)
         if 0 in table.shape:

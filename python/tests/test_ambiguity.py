@@ -136,3 +136,65 @@ def test_json_lines_with_too_many_keys_are_refused(machine):
     lines = [json.dumps({f"k{n}_{k}": 1 for k in range(1000)}) for n in range(101)]
     save(machine, lines[0], lines[1:], name="t.jsonl")
     assert "100000" in machine.command("describe t.jsonl", code=2).stderr.replace(",", "")
+
+
+BODY = [f"2023-01-{1 + n % 28:02},{n % 17}.5,{n % 5}" for n in range(40)]
+
+
+@pytest.mark.parametrize(
+    "above",
+    [
+        ["latitude,longitude,zone", "52.5,13.4,GMT", "", "day,x,y"],
+        ["Source,Site,Height", "NSRDB,17,34", "day,x,y"],
+        ["Report,Printed by,Ann", "", "day,x,y"],
+        ["Station,Berlin,", "Latitude,52.5,deg", ",,", "day,x,y"],
+        ["day,x,y", ",°C,1/h"],
+    ],
+)
+def test_the_header_is_found_among_lines_of_its_width(machine, above):
+    save(machine, "\n".join(above), BODY)
+    table = machine.json("describe t.csv")
+    assert (table["rows"], [c["name"] for c in table["columns"]]) == (40, ["day", "x", "y"])
+
+
+@pytest.mark.parametrize(
+    "first", ["S,<0.5,<0.1", "Adams,(D),(Z)", "A,Small,Regular", "A,18 months,2 years"]
+)
+def test_an_odd_first_row_is_not_a_header(machine, first):
+    rows = [f"{'bc'[n % 2]},{n % 17}.5,{n % 5}" for n in range(200)]
+    save(machine, "kind,x,z", rows)
+    machine.command(f"train t.csv --label kind {QUICK}")
+    save(machine, "kind,x,z", [first, *rows])
+    assert machine.json("describe t.csv --label kind")["rows"] == 201
+    assert len(machine.json("predict m.safetensors t.csv")["predictions"]) == 201
+
+
+def test_rows_of_another_width_are_not_a_title(machine):
+    save(machine, "day,y", [*(f"2022-12-{n + 1:02},{n % 5}" for n in range(9)), "day,x,y", *BODY])
+    assert "expected" in machine.command("describe t.csv", code=2).stderr
+
+
+def test_files_with_different_decimal_separators_stop_training(machine):
+    save(machine, "x,y", ["1200.5,1.5", "800.25,2.5"], name="a.csv")
+    save(machine, "x;y", ["1.300;1,5", "2.700;2,5"], name="b.csv")
+    assert "could be 1300 or 1.3" in machine.command("describe a.csv b.csv", code=2).stderr
+
+
+def test_a_number_that_fits_both_readings_is_not_predicted(machine):
+    save(machine, "x,y", [f"{1.09**n - 1:.2f},{'ab'[n % 2]}" for n in range(100)])
+    machine.command(f"train t.csv {QUICK}")
+    save(machine, "x;y", ["1.234;a", "950,5;a"], name="new.csv")
+    doubtful, clear = machine.json("predict m.safetensors new.csv")["predictions"]
+    assert "--decimal" in doubtful["error"]
+    assert "label" in clear
+
+
+def test_markers_and_separators_apply_to_float32_and_to_targets():
+    quick = {"n_estimators": 2, "hidden_layer_sizes": (4,), "epochs": 2}
+    matrix = np.array([[-999.9 if n % 4 == 0 else n] for n in range(40)], dtype=np.float32)
+    prices = [f"{50 + n}.900" for n in range(40)]
+    model = gradmill.AutoRegressor(na_values=["-999.9"], decimal=",", **quick).fit(matrix, prices)
+    expected = model.predict(np.where(matrix < 0, np.nan, matrix)).tolist()
+    assert min(expected) > 10_000
+    assert model.predict(matrix).tolist() == expected
+    assert model.predict(np.ma.masked_array(matrix + (matrix < 0), matrix < 0)).tolist() == expected

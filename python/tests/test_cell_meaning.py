@@ -231,7 +231,7 @@ def test_date_format_settles_the_order(cluster):
     assert "ambiguous_dates" in predict(cluster, ["02/09/2021", "02/19/2021"])[1]
 
 
-@pytest.mark.parametrize(("trained", "other"), [("Z", "+02:00"), ("+02:00", "Z"), ("", "Z")])
+@pytest.mark.parametrize(("trained", "other"), [("Z", "+02:00"), ("+02:00", "+00:00"), ("", "Z")])
 def test_utc_on_one_side_gets_a_warning(cluster, trained, other):
     times = ["2022-05-01T06:00:00", "2022-05-01T18:00:00"]
     train_on(cluster, {"x": [time + trained for time in times], "y": ["early", "late"]})

@@ -143,7 +143,8 @@ std::optional<Diagnostic> utc_offset_warning(const auto& column, const table::Nu
     }
     // Local times may have the offset 0 too, but they do not call it Z or UTC.
     return input.clock == Clock::kUtc ? time->offset != 0 && text.contains(':')
-                                      : time->offset == 0 && (!had_offset || !text.ends_with("00"));
+                                      : time->offset == 0 && (input.clock == Clock::kShifted ||
+                                                              !had_offset || !text.ends_with("00"));
   });
   if (!example) {
     return std::nullopt;

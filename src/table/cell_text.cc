@@ -303,6 +303,10 @@ std::vector<double> na_numbers(const TextFormat& format) {
     });
     if (number && std::isfinite(*number)) {
       numbers.push_back(*number);
+      // A column of float32 holds -999.9 rounded. Large integers would match their neighbours.
+      if (*number != std::floor(*number) || std::abs(*number) > kExactIntegerLimit) {
+        numbers.push_back(static_cast<float>(*number));
+      }
     }
   }
   return numbers;

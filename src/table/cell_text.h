@@ -44,7 +44,7 @@ inline constexpr auto kNumberSigns =
 /// It formats as the trimmed field, unless it is a missing value.
 [[nodiscard]] Cell name_cell(Cell cell, std::string_view field, TextPool& texts);
 
-/// Returns the numbers among TextFormat::na_values.
+/// Returns the numbers among TextFormat::na_values, also as they are in single precision.
 [[nodiscard]] std::vector<double> na_numbers(const TextFormat& format);
 
 /// Makes TextFormat::na_values, if set, the missing-value markers of a parsed column. The default

@@ -159,11 +159,10 @@ class DateScanner {
 
   /// Consumes a time such as "T09:30:15+02:00", " 9:30 pm" or ", 24:00 CET".
   bool take_time(bool follows_date) {
-    if (follows_date && *at_ != ' ' && !take("T") && !take(", ")) {
+    if (follows_date && *at_ != ' ' && !take("T") && !take(", ") && !take(":")) {
       return false;
     }
-    if (follows_date && std::string_view(at_).contains("24:00") &&
-        (take(" 24:00:00") || take(" 24:00"))) {
+    if (std::string_view(at_).contains("24:00") && (take(" 24:00:00") || take(" 24:00"))) {
       parts_.tm_hour = 24;
     } else if (!take("%H:%M:%S") && !take("%H:%M")) {
       return false;
@@ -173,15 +172,21 @@ class DateScanner {
       return true;
     }
     take("\u202F");
-    if (const bool is_morning = take(" AM") || take(" am");
-        is_morning || take(" PM") || take(" pm")) {
+    if (const bool is_morning = take(" AM") || take(" am") || take(" a.m.");
+        is_morning || take(" PM") || take(" pm") || take(" p.m.")) {
       if (parts_.tm_hour > 12) {
         return false;
       }
       parts_.tm_hour = parts_.tm_hour % 12 + (is_morning ? 0 : 12);
     }
     has_offset_ = take(" UTC") || take(" GMT");
-    has_offset_ = take("%z") || has_offset_;
+    if (const std::string_view hours = at_; has_offset_ && hours.size() == 2) {  // As in GMT+1.
+      parts_.tm_gmtoff = 3600L * (hours[1] - '0') * (hours[0] == '-' ? -1 : 1);
+      at_ += (hours[0] == '+' || hours[0] == '-') && is_digit(hours[1]) ? 2 : 0;
+    } else if (take("%z")) {
+      has_offset_ = true;
+      take(" UTC");
+    }
     if (const std::string_view zone = at_;  // An abbreviation has no certain offset.
         follows_date && (zone.starts_with('[') ? zone.ends_with(']') : is_zone_name(zone))) {
       at_ += zone.size();

@@ -58,6 +58,7 @@ struct NumericInput {
     kInstant,  ///< UTC, after subtracting any offset.
     kLocal,    ///< The time as written.
     kUtc,      ///< Likewise, and all training times stated the offset 0.
+    kShifted,  ///< Likewise, and all training times stated other offsets.
   } clock = Clock::kLocal;
 
   /// Returns the seconds of a date in the column's `text`, or nullopt if it has none.
@@ -136,7 +137,7 @@ struct Header {
   std::string weight{};                 ///< The name of the sample weight column, or empty.
   /// By column name, the uses that had thousands, or another decimal separator than decimal().
   std::map<std::string, Separators> separators{};
-  /// The Table::delimiter of training, if any number had a comma or a separator of thousands.
+  /// The Table::delimiter of training, if it is ';' or a number had a comma or thousands separator.
   std::optional<char> delimiter{};
   /// Whether training normalised strings to NFC, which versions 0.3 and 0.4 did not.
   bool is_normalized = true;

@@ -183,15 +183,19 @@ NumericInput date_input(const Column& column,
   std::map<double, std::uint64_t> rows_by_time;
   std::uint64_t words = 0;
   bool is_utc = true;
+  bool is_shifted = true;
   for (const ValueCount& entry : counts.values) {
     const std::optional<DateTime> time = parse_date(column.format_cell(entry.value), format);
     (time ? rows_by_time[time->local] : words) += entry.rows;
     is_utc = is_utc && (!time || time->offset == 0);
+    is_shifted = is_shifted && (!time || time->offset.value_or(0) != 0);
   }
   const Counts seconds(rows_by_time.begin(), rows_by_time.end());
   NumericInput input = number_input(seconds, counts.missing + words, options);
   input.date_format = format;
-  input.clock = is_utc ? NumericInput::Clock::kUtc : NumericInput::Clock::kLocal;
+  input.clock = is_utc       ? NumericInput::Clock::kUtc
+                : is_shifted ? NumericInput::Clock::kShifted
+                             : NumericInput::Clock::kLocal;
   input.allows_invalid_text = !summary.invalid_example.empty();
   input.periods = periods_of(seconds);
   if (options.is_compact) {
@@ -443,7 +447,7 @@ Encoder Encoder::fitted(const Table& table,
     codes_left -= input.codes.size();
     columns.push_back({whole.name, std::move(input)});
   }
-  if (header.decimal() == ',' || !header.separators.empty()) {
+  if (header.decimal() == ',' || !header.separators.empty() || table.delimiter == ';') {
     header.delimiter = table.delimiter;
   }
   return {std::move(header), std::move(columns), options.is_compact};

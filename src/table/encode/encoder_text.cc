@@ -17,7 +17,7 @@ namespace {
 
 using nlohmann::ordered_json;
 
-constexpr std::array<std::string_view, 3> kClockNames = {"instant", "local", "utc"};
+constexpr std::array<std::string_view, 4> kClockNames = {"instant", "local", "utc", "shifted"};
 constexpr std::array<std::string_view, 3> kUseNames = {"unknown", "decimals", "thousands"};
 
 template <class Enum>

@@ -127,9 +127,14 @@ class NumberReader {
   /// Returns whether `text` was a missing value in training, although it is a number now. A model
   /// of version 0.4 did not know 12.50-, for example.
   [[nodiscard]] bool was_unread(std::string_view text) const {
-    return !header_.is_normalized && input_ != nullptr && !input_->missing_markers.empty() &&
-           input_->was_missing_in_training(formats::trimmed(text)) &&
-           text.find_first_not_of("0123456789., ") != std::string_view::npos;
+    if (header_.is_normalized || input_ == nullptr || input_->missing_markers.empty()) {
+      return false;
+    }
+    // It did predict a plain number with the other separator, but not one grouped as in 1,23,456.
+    const std::size_t comma = text.find(',');
+    const bool has_lakhs = comma < text.size() && text.find(',', comma + 1) == comma + 3;
+    return input_->was_missing_in_training(formats::trimmed(text)) &&
+           (has_lakhs || text.find_first_not_of("0123456789., ") != std::string_view::npos);
   }
 
   /// Returns whether `text` is a spreadsheet's failed formula, such as #DIV/0!, in a feature that
@@ -200,7 +205,11 @@ class NumberReader {
             : std::nullopt;
     const bool may_be_grouped = !is_doubtful(*grouped, false);
     if (was_fraction) {
-      return as_fraction;
+      const bool is_other_kind_of_file =
+          origin_.delimiter != 0 && conventional == other_separator(separator) &&
+          header_.is_normalized && !header_.format.decimal &&
+          conventional_decimal(header_.delimiter.value_or(',')) != conventional;
+      return is_other_kind_of_file && may_be_grouped ? std::nullopt : as_fraction;
     }
     if (origin_.delimiter == Table::kSeveralDelimiters && use == Use::kUnknown) {
       return std::nullopt;
@@ -220,6 +229,9 @@ class NumberReader {
 
   /// Returns the number or missing value that `text` stands for, unless it is invalid.
   [[nodiscard]] std::optional<Cell> read_text(const std::string& text) const {
+    if (was_unread(text)) {
+      return Cell();
+    }
     std::optional<double> value;
     if (const std::optional<Quantity> parts = split_quantity(text, unit_)) {
       const auto value_with = [&](char decimal) { return quantity_value(*parts, unit_, decimal); };

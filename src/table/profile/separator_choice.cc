@@ -79,7 +79,8 @@ struct ColumnTally {
   }
 };
 
-ColumnTally tally_separators(const Column& column) {
+/// Tallies the rows from `begin` to before `end`.
+ColumnTally tally_separators(const Column& column, std::size_t begin, std::size_t end) {
   const NumberForms forms(column);
   std::vector<std::optional<NumberForm>> of_texts(column.texts.size());
   bool has_quantities = false;
@@ -96,7 +97,7 @@ ColumnTally tally_separators(const Column& column) {
     ColumnTally tally;
     std::uint64_t numbers = 0;
     std::uint64_t words = 0;
-    for (std::size_t row = 0; row < column.cells.size(); row += step) {
+    for (std::size_t row = begin; row < end; row += step) {
       if (const Cell cell = column.cells[row]; !cell.is_missing()) {
         const auto form = cell.is_text() ? of_texts[cell.text()] : forms.at(row, cell);
         ++(form || cell.is_number() ? numbers : words);
@@ -110,11 +111,11 @@ ColumnTally tally_separators(const Column& column) {
   };
   // Where no row can contradict them, clear fractions in a sample make the other rows irrelevant.
   constexpr std::size_t kSampleRows = 4096;
-  const std::size_t step = column.cells.size() / kSampleRows | 1U;
+  const std::size_t step = ((end - begin) / kSampleRows) | 1U;
   for (const char decimal : {'.', ','}) {
     if (step > 1 && !has_quantities && forms.may_all_be_fractions(decimal)) {
       const ColumnTally sample = tally_every(step);
-      if (kAmbiguousPerTypo * sample.of(decimal).decimals.rows >= 2 * column.cells.size()) {
+      if (kAmbiguousPerTypo * sample.of(decimal).decimals.rows >= 2 * (end - begin)) {
         return sample;
       }
     }
@@ -163,6 +164,41 @@ class SeparatorChooser {
         choice.separators.comma == Use::kDecimals &&
         (table_.format.decimal ? table_.format.decimal == '.' : has_conventional_points());
     return choice;
+  }
+
+  /// Marks the columns whose `choices` misread a file that has another decimal separator than
+  /// others.
+  void check_files(std::span<const ColumnTally> tallies, std::span<SeparatorChoice> choices) const {
+    const auto has = [&](char decimal) {
+      return std::ranges::any_of(tallies, [&](const ColumnTally& tally) {
+        return tally.is_numeric && tally.rows_for(decimal) > 0;
+      });
+    };
+    if (table_.delimiter != Table::kSeveralDelimiters || !has('.') || !has(',')) {
+      return;
+    }
+    for (std::size_t begin = 0; const std::size_t end : table_.file_ends) {
+      std::vector<ColumnTally> own(tallies.size());
+      for (std::size_t n = 0; n < own.size(); ++n) {
+        own[n] = tallies[n].is_numeric ? tally_separators(table_.columns[n], begin, end) : own[n];
+      }
+      const SeparatorChooser file(table_, own);
+      for (std::size_t n = 0; n < own.size() && (file.for_points_ == 0) != (file.for_commas_ == 0);
+           ++n) {
+        for (const char separator : {'.', ','}) {
+          const Use use =
+              (separator == '.') == (file.for_points_ > 0) ? Use::kDecimals : Use::kThousands;
+          if (const Tally& rows = own[n].of(separator).ambiguous;
+              rows.rows > 0 && choices[n].separators.of(separator) != use) {
+            Diagnostic& error =
+                choices[n].ambiguity.emplace(ambiguity(table_.columns[n], rows.first, separator));
+            error.message += ", and the files have different decimal separators; save them alike";
+            error.remedy = {};
+          }
+        }
+      }
+      begin = end;
+    }
   }
 
  private:
@@ -248,13 +284,15 @@ TableSeparators choose_separators(const Table& table,
                                   const std::function<bool(std::size_t)>& is_numeric) {
   std::vector<ColumnTally> tallies(table.columns.size());
   for (std::size_t n = 0; n < tallies.size(); ++n) {
-    tallies[n] = is_numeric(n) ? tally_separators(table.columns[n]) : ColumnTally();
+    tallies[n] =
+        is_numeric(n) ? tally_separators(table.columns[n], 0, table.rows()) : ColumnTally();
   }
   const SeparatorChooser chooser(table, tallies);
   TableSeparators chosen = {{}, chooser.decimal()};
   for (std::size_t n = 0; n < tallies.size(); ++n) {
     chosen.columns.push_back(chooser.choose(table.columns[n], tallies[n]));
   }
+  chooser.check_files(tallies, chosen.columns);
   return chosen;
 }
 
