@@ -95,7 +95,8 @@ class Table:
             table = _read_records(X)
         else:
             if isinstance(X, np.ma.MaskedArray):
-                X = np.where(np.ma.getmaskarray(X), np.nan if X.dtype.kind == "f" else None, X)
+                missing: Any = np.nan if X.dtype.kind == "f" else None
+                X = np.where(np.ma.getmaskarray(X), missing, X)
             matrix = check_array(X, dtype=None, ensure_all_finite=False, input_name="X")
             table = Table(matrix.shape, matrix.T)
         if 0 in table.shape:
