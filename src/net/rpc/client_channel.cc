@@ -58,6 +58,14 @@ const char* reason(const TApplicationException& error) {
   }
 }
 
+/// Returns `deadline`, or `allowance` from now if it has passed. A wait that reaches its deadline
+/// throws, so it passes between two waits only if this process was suspended.
+Socket::Clock::time_point renewed(Socket::Clock::time_point deadline,
+                                  std::chrono::milliseconds allowance) {
+  const auto now = Socket::Clock::now();
+  return now < deadline ? deadline : now + allowance;
+}
+
 }  // namespace
 
 ClientChannel::ClientChannel(Address address, ConnectionOptions options)
@@ -94,7 +102,7 @@ bool ClientChannel::reuse() {
   }
   reused_ = true;
   bytes_read_before_ = socket_->bytes_read();
-  socket_->set_adaptive_deadline(deadline_time_, interrupt_.get());
+  socket_->set_adaptive_deadline(renewed(deadline_time_, deadline_), interrupt_.get());
   return true;
 }
 
@@ -104,6 +112,7 @@ std::shared_ptr<apache::thrift::protocol::TProtocol> ClientChannel::connect() {
   const auto asked = Socket::Clock::now();
   const std::vector<std::string> ips = resolver_->resolve_host(address_, *interrupt_);
   deadline_time_ += Socket::Clock::now() - asked;  // DNS time does not count against the deadline.
+  deadline_time_ = renewed(deadline_time_, deadline_);
   const auto timeout = std::min(connect_timeout_, time_left());
   const auto connected_by = Socket::Clock::now() + timeout;
   Descriptor fd = connect_to(address_, ips, timeout, interrupt_.get());
@@ -111,9 +120,9 @@ std::shared_ptr<apache::thrift::protocol::TProtocol> ClientChannel::connect() {
                                        ? std::make_unique<PlainStream>(std::move(fd))
                                        : tls_.context->connect(std::move(fd), address_.host);
   socket_ = std::make_shared<Socket>(std::move(stream), address_.text(), traffic_);
-  handshake(connected_by);
+  handshake(renewed(connected_by, timeout));
   socket_->set_spin_wait(spin_.get());
-  socket_->set_adaptive_deadline(deadline_time_, interrupt_.get());
+  socket_->set_adaptive_deadline(renewed(deadline_time_, deadline_), interrupt_.get());
   return std::make_shared<Protocol>(
       std::make_shared<FramedTransport>(socket_, std::nullopt, budget_));
 }

@@ -1,6 +1,7 @@
 // Tests calls between a server and well-behaved clients.
 #include <future>
 #include <stdexcept>
+#include <thread>
 #include <vector>
 
 #include <gmock/gmock.h>
@@ -44,6 +45,13 @@ TEST_F(Call, ReusesTheConnection) {
   }
   EXPECT_EQ(service_.connections, 1);
   EXPECT_EQ(service_.calls, 100);
+}
+
+TEST_F(Call, ExcusesASuspensionBeforeTheRequestIsSent) {
+  const auto suspend = [](const std::string&) { std::this_thread::sleep_for(milliseconds(600)); };
+  NodeConnection connection(address_of(server_), {.tls = {.authorize = suspend}});
+  EXPECT_EQ(hello(connection, "new", milliseconds(500)), "new");
+  EXPECT_EQ(hello(connection, "reused", milliseconds(500)), "reused");
 }
 
 TEST_F(Call, RunsTheHookOnceForEachConnection) {
