@@ -116,7 +116,12 @@ class Comparison:
     def parsing(self) -> None:
         rows = scaled(self.options, 500_000)
         table = tables.synthetic("clicks", rows, self.directory)
-        self._compare(f"describe {rows:,} clicks", lambda cluster: local(cluster, "describe", table.train, "--label", table.label), 9)
+        times = self.directory / "times.csv"
+        seconds = 1_600_000_000 + pd.Series(range(rows)).sample(frac=1, random_state=1) * 97
+        pd.DataFrame({"time": pd.to_datetime(seconds, unit="s"), "y": seconds % 2}).to_csv(times, index=False)
+        numbers = tables.synthetic("numbers", rows, self.directory)
+        for name, path in ("clicks", table.train), ("rows of numbers", numbers.train), ("timestamps", times):
+            self._compare(f"describe {rows:,} {name}", lambda cluster: local(cluster, "describe", path, "--label", "y"), 9)
 
     def load(self) -> None:
         table = self.directory / "load.csv"
