@@ -180,6 +180,44 @@ def test_files_with_different_decimal_separators_stop_training(machine):
     assert "could be 1300 or 1.3" in machine.command("describe a.csv b.csv", code=2).stderr
 
 
+def test_each_file_decides_its_own_ambiguous_numbers(machine):
+    save(machine, "x,y", ["1.205,1.5", "3.125,2.5"], name="a.csv")
+    save(machine, "x;y", ["1,125;1,5", "4,705;2,5"], name="b.csv")
+    column = described(machine, "a.csv b.csv")["x"]
+    assert (column["minimum"], column["maximum"]) == ("1.125", "4.705")
+    save(machine, "x,y", ['"1,205",1.5', '"5,125",2.5'], name="a.csv")
+    assert "save them alike" in machine.command("describe a.csv b.csv", code=2).stderr
+
+
+@pytest.mark.parametrize(
+    ("values", "kind"),
+    [
+        (["10-", "20-", "30-"], "category"),
+        (["65-", "65+"], "category"),
+        ([*map(str, range(1, 12)), "2-", "3-", "12+"], "category"),
+        (["1", "2", "3", "1-"], "number"),
+        (["10.11.12", "10.11.13", "11.10.10"], "category"),
+        (["1.2.24", "1.3.24", "20.04.1"], "category"),
+        (["10.11.12", "09.11.12", "11.10.10"], "date"),
+    ],
+)
+def test_levels_and_versions_are_not_amounts_or_dates(machine, values, kind):
+    save(machine, "x,y", [f"{value},{label}" for value in values * 5 for label in "ab"])
+    assert described(machine)["x"]["type"] == kind
+
+
+@pytest.mark.parametrize("separator", "/.")
+def test_dates_with_a_short_year_first_are_asked_for(machine, separator):
+    days = pd.date_range("2023-01-01", periods=500)
+    first, last = (separator.join(parts) for parts in (["%y", "%m", "%d"], ["%d", "%m", "%y"]))
+    save(machine, "x,y", [f"{day:{first}},{'ab'[day.day % 2]}" for day in days])
+    assert f"or {first} as its value" in machine.command("train t.csv", code=2).stderr
+    assert described(machine, f"t.csv --date-format {first}")["x"]["minimum"].startswith("23")
+    for usual in (days, pd.date_range("2001-01-01", periods=300, freq="MS")):
+        save(machine, "x,y", [f"{day:{last}},{'ab'[day.month % 2]}" for day in usual])
+        assert described(machine)["x"]["minimum"] == f"{usual[0]:{last}}"
+
+
 def test_a_number_that_fits_both_readings_is_not_predicted(machine):
     save(machine, "x,y", [f"{1.09**n - 1:.2f},{'ab'[n % 2]}" for n in range(100)])
     machine.command(f"train t.csv {QUICK}")

@@ -48,6 +48,7 @@ constexpr auto kPlainDates = std::to_array<std::string_view>({"%Y-%m-%d",
                                                               "%Y%m%dT%H%M%S%z",
                                                               "%b %d %H:%M:%S %Y",
                                                               "%b %d %H:%M:%S %z %Y"});
+constexpr std::string_view kDottedDate = "%d.%m.%y";
 /// The others. On a tie, the earlier format wins. The empty one has only a time of day.
 constexpr auto kOtherDates = std::to_array<std::string_view>({"%m/%d/%Y",
                                                               "%d/%m/%Y",
@@ -55,7 +56,7 @@ constexpr auto kOtherDates = std::to_array<std::string_view>({"%m/%d/%Y",
                                                               "%m-%d-%Y",
                                                               "%m/%d/%y",
                                                               "%d/%m/%y",
-                                                              "%d.%m.%y",
+                                                              kDottedDate,
                                                               "%d-%b-%y",
                                                               "%d %b %y",
                                                               "%b-%y",
@@ -236,12 +237,9 @@ std::optional<std::string_view> best_format(std::span<const std::string_view> ca
   std::size_t too_many = 1 + std::min((texts.size() + 10) / 20, kMaxMismatches);
   std::optional<std::string_view> best;
   for (const std::string_view format : candidates) {
-    // Versions such as 1.2.24 have no leading zeros.
-    const std::size_t shortest = format == "%d.%m.%y" ? format.size() : 0;
     std::size_t mismatches = 0;
     for (std::size_t n = 0; n < texts.size() && mismatches < too_many; ++n) {
-      const bool may_be = texts[n].size() < kLongestDate && texts[n].size() >= shortest &&
-                          std::ranges::any_of(texts[n], is_digit);
+      const bool may_be = texts[n].size() < kLongestDate && std::ranges::any_of(texts[n], is_digit);
       mismatches += may_be && parse_date_as(texts[n], format) ? 0U : 1U;
     }
     if (mismatches < too_many && !texts.empty()) {
@@ -250,6 +248,16 @@ std::optional<std::string_view> best_format(std::span<const std::string_view> ca
     }
   }
   return best;
+}
+
+/// Returns whether `texts` are padded like 05.11.24. Versions such as 1.2.24 and 10.11.12 are not.
+bool are_zero_padded(std::span<const std::string_view> texts) {
+  const auto is_short = [](std::string_view text) { return text.size() < kDottedDate.size(); };
+  const auto has_zero = [&](std::string_view text) {
+    return !is_short(text) && (text[0] == '0' || text[3] == '0');
+  };
+  return std::ranges::any_of(texts, has_zero) &&
+         20 * std::ranges::count_if(texts, is_short) <= std::ssize(texts) + 10;
 }
 
 /// Appends to `date` the notation of the first time of day in `texts`, if there is one.
@@ -273,6 +281,11 @@ std::string with_time_of(std::span<const std::string_view> texts, std::string_vi
   return joined(parse_date_as(text, date).value().offset ? " %H:%M:%S%z" : " %H:%M:%S");
 }
 
+std::chrono::year_month_day day_of(const DateTime& time) {
+  return std::chrono::sys_days(
+      std::chrono::days(static_cast<long>(std::floor(time.local / kDayInSeconds))));
+}
+
 /// Returns whether the `texts` are first days of months in several years. In the swapped format,
 /// they would be the first days of each January, and nothing else.
 bool are_month_starts(std::span<const std::string_view> texts, std::string_view format) {
@@ -280,8 +293,7 @@ bool are_month_starts(std::span<const std::string_view> texts, std::string_view 
   std::set<std::chrono::month> months;
   for (const std::string_view text : texts) {
     if (const std::optional<DateTime> time = parse_date_as(text, format)) {
-      const std::chrono::year_month_day date(std::chrono::sys_days(
-          std::chrono::days(static_cast<long>(std::floor(time->local / kDayInSeconds)))));
+      const std::chrono::year_month_day date = day_of(*time);
       if (date.day() != std::chrono::day(1)) {
         return false;
       }
@@ -347,6 +359,9 @@ std::optional<std::string> detect_date_format(std::span<const std::string_view> 
   if (given.empty()) {
     candidates.assign_range(kPlainDates);
     candidates.append_range(kOtherDates);
+    if (!are_zero_padded(texts)) {
+      std::erase(candidates, kDottedDate);
+    }
   }
   const std::optional<std::string_view> date = best_format(candidates, texts);
   if (!date) {
@@ -388,6 +403,32 @@ std::optional<std::string_view> find_ambiguous_date(std::span<const std::string_
     return time && time->local != parse_date_as(text, swapped).value().local;
   });
   return example == texts.end() ? std::nullopt : std::optional(*example);
+}
+
+std::optional<std::string> find_year_first_format(std::span<const std::string_view> texts,
+                                                  std::string_view format) {
+  constexpr std::size_t kYearsMin = 20;
+  if (!date_part(format).ends_with("%y") || !format.contains("%m")) {
+    return std::nullopt;
+  }
+  const std::string other = fmt::format("%y{0}%m{0}%d", format[2]);
+  std::set<std::chrono::year> years;
+  std::set<std::chrono::year> other_years;
+  for (const std::string_view text : texts) {
+    if (const std::optional<DateTime> time = parse_date_as(text, format)) {
+      const std::optional<DateTime> other_time = parse_date_as(text, other);
+      if (!other_time) {
+        return std::nullopt;
+      }
+      years.insert(day_of(*time).year());
+      other_years.insert(day_of(*other_time).year());
+    }
+  }
+  // Days that are taken for years scatter a few years of data over three decades.
+  return years.size() >= kYearsMin && years.size() > 2 * other_years.size() &&
+                 !are_month_starts(texts, format)
+             ? std::optional(other)
+             : std::nullopt;
 }
 
 bool has_utc_offset(std::string_view format) {

@@ -45,6 +45,11 @@ struct DateTime {
 [[nodiscard]] std::optional<std::string_view> find_ambiguous_date(
     std::span<const std::string_view> texts, const std::string& format);
 
+/// Returns the format that reads `texts` such as 23/01/31 with the year first, if `format` has a
+/// two-digit year last, and the other reading is possible and spans far fewer years.
+[[nodiscard]] std::optional<std::string> find_year_first_format(
+    std::span<const std::string_view> texts, std::string_view format);
+
 /// Returns whether one of `texts` has `format`, but cannot have its day and month exchanged.
 [[nodiscard]] bool proves_date_order(std::span<const std::string_view> texts,
                                      const std::string& format);

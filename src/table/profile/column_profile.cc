@@ -44,7 +44,7 @@ class ColumnProfiler {
       read_quantities();
       detect_codes();
     }
-    const ColumnType type = type_ ? *type_ : inferred_type();
+    const auto [type, format] = type_ ? InferredType{*type_, date_format_} : inferred_type();
     if (role_ == ColumnRole::kFeature && !type_ && !is_identifier_name(column_.name) &&
         (type == ColumnType::kIdentifier ||
          (type == ColumnType::kText && 2 * counts_.numbers >= counts_.values.size()))) {
@@ -56,7 +56,7 @@ class ColumnProfiler {
     if (type == ColumnType::kNumber) {
       check_numbers();
     }
-    profile_.summary = summarize_column(column_, counts_, type, date_format_);
+    profile_.summary = summarize_column(column_, counts_, type, format);
     profile_.summary.unit = unit_;
     if (type == ColumnType::kNumber && !profile_.has_codes) {
       profile_.summary.separators = notation_.choice.separators;
@@ -212,6 +212,12 @@ class ColumnProfiler {
     if (has_long_ids() || (merged && merged->are_codes)) {
       read_as_codes();
       type_ = repeats() ? ColumnType::kCategory : ColumnType::kIdentifier;
+    } else if (repeats() && has_dashed_levels(column_, counts_)) {
+      read_as_codes();
+      type_ = ColumnType::kCategory;
+      profile_.notes.push_back(about("numeric_codes",
+                                     "has levels that end in a dash, which is not read as a minus",
+                                     override_to(true)));
     } else if (role_ == ColumnRole::kLabel && repeats() && has_code_spellings(column_, counts_)) {
       profile_.has_codes = true;
       profile_.notes.push_back(about(
@@ -238,15 +244,16 @@ class ColumnProfiler {
     return 2 * counts_.values.size() <= column_.cells.size() - counts_.missing;
   }
 
-  [[nodiscard]] ColumnType inferred_type() const {
-    const ColumnType type = infer_column_type(column_, counts_);
-    if (type == ColumnType::kNumber && profile_.has_codes &&
+  [[nodiscard]] InferredType inferred_type() const {
+    InferredType inferred = infer_column_type(column_, counts_);
+    if (inferred.type == ColumnType::kNumber && profile_.has_codes &&
         counts_.numbers < counts_.values.size()) {
-      return ColumnType::kCategory;
+      inferred.type = ColumnType::kCategory;
+    } else if (options_.has_backbone && inferred.type == ColumnType::kCategory &&
+               has_sentences(column_, counts_)) {
+      inferred.type = ColumnType::kText;
     }
-    return options_.has_backbone && type == ColumnType::kCategory && has_sentences(column_, counts_)
-               ? ColumnType::kText
-               : type;
+    return inferred;
   }
 
   void check_numbers() {
@@ -299,9 +306,15 @@ class ColumnProfiler {
 
   void check_date_order() {
     const std::string& format = profile_.summary.date_format;
-    if (const auto example =
-            find_ambiguous_date(distinct_text_prefixes(column_, counts_), format)) {
-      const std::string other = swapped_date_format(format).value();
+    const std::vector<std::string_view> texts = distinct_text_prefixes(column_, counts_);
+    const std::optional<std::string> year_first = find_year_first_format(texts, format);
+    const auto differs = [&](std::string_view text) {
+      const std::optional<DateTime> time = parse_date_as(text, format);
+      return time && time->local != parse_date_as(text, *year_first).value().local;
+    };
+    if (const auto example = year_first ? *std::ranges::find_if(texts, differs)
+                                        : find_ambiguous_date(texts, format)) {
+      const std::string other = year_first ? *year_first : swapped_date_format(format).value();
       const auto day = [&](const std::string& order) {
         return iso_text(parse_date_as(*example, order).value()).substr(0, 10);
       };

@@ -66,14 +66,14 @@ std::vector<ValueFrequency> most_frequent_values(const Column& column, const Val
   return most_frequent;
 }
 
-/// Returns whether the column holds dates, tolerating a few invalid rows or one placeholder value.
+/// Returns the format of a column of dates, tolerating a few invalid rows or one placeholder value.
 /// Several frequent non-dates, such as "open" and "cancelled", make it categorical instead, because
 /// treating them all as missing would lose information.
-bool has_dates(const Column& column, const ValueCounts& counts) {
+std::optional<std::string> find_date_format(const Column& column, const ValueCounts& counts) {
   const std::optional<std::string> format =
       detect_date_format(distinct_text_prefixes(column, counts));
   if (!format || 20 * counts.numbers > counts.values.size()) {
-    return false;
+    return std::nullopt;
   }
   std::uint64_t invalid_values = 0;
   std::uint64_t rows = 0;
@@ -83,7 +83,9 @@ bool has_dates(const Column& column, const ValueCounts& counts) {
       rows += entry.rows;
     }
   }
-  return (invalid_values == 1 && counts.values.size() >= 20) || 10 * rows <= column.cells.size();
+  const bool are_few =
+      (invalid_values == 1 && counts.values.size() >= 20) || 10 * rows <= column.cells.size();
+  return are_few ? format : std::nullopt;
 }
 
 /// Returns whether all values are numbers such as 20220917.
@@ -254,30 +256,30 @@ bool has_lettered_codes(const ValueCounts& counts, std::span<const std::string_v
 
 }  // namespace
 
-ColumnType infer_column_type(const Column& column, const ValueCounts& counts) {
+InferredType infer_column_type(const Column& column, const ValueCounts& counts) {
   const std::uint64_t rows = column.cells.size();
   if (counts.values.empty() || (counts.values.size() == 1 && counts.missing == 0)) {
-    return ColumnType::kConstant;
+    return {ColumnType::kConstant};
   }
   if (has_basic_dates(counts) && !is_identifier_name(column.name)) {
-    return ColumnType::kDate;
+    return {ColumnType::kDate, std::string(kBasicDateFormat)};
   }
   if (counts.numbers == counts.values.size()) {
-    return identifies_rows(column, counts) ? ColumnType::kIdentifier : ColumnType::kNumber;
+    return {identifies_rows(column, counts) ? ColumnType::kIdentifier : ColumnType::kNumber};
   }
   const std::vector<std::string_view> texts = distinct_text_prefixes(column, counts);
-  if (has_dates(column, counts)) {
-    return ColumnType::kDate;
+  if (const std::optional<std::string> format = find_date_format(column, counts)) {
+    return {ColumnType::kDate, *format};
   }
   if ((has_measurements(counts) && !has_lettered_codes(counts, texts)) ||
       (counts.numbers > 2 && std::all_of(texts.begin(), texts.end(), is_placeholder))) {
-    return ColumnType::kNumber;
+    return {ColumnType::kNumber};
   }
   if (is_mostly_unique(counts, rows) ||
       (is_identifier_name(column.name) && counts.values.size() == rows)) {
-    return looks_like_free_text(texts) ? ColumnType::kText : ColumnType::kIdentifier;
+    return {looks_like_free_text(texts) ? ColumnType::kText : ColumnType::kIdentifier};
   }
-  return ColumnType::kCategory;
+  return {ColumnType::kCategory};
 }
 
 ColumnSummary summarize_column(const Column& column,

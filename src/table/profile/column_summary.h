@@ -102,8 +102,13 @@ struct ValueStats {
 /// Returns whether most of a column's distinct values have at least three words.
 [[nodiscard]] bool has_sentences(const Column& column, const ValueCounts& counts);
 
+struct InferredType {
+  ColumnType type;
+  std::string date_format{};  ///< The strptime(3) format of a column of dates.
+};
+
 /// Infers a column's type from its name and value counts.
-[[nodiscard]] ColumnType infer_column_type(const Column& column, const ValueCounts& counts);
+[[nodiscard]] InferredType infer_column_type(const Column& column, const ValueCounts& counts);
 
 /// Computes the summary statistics of `column`, interpreted as having the given type.
 /// The format of dates is detected if `date_format` is empty.

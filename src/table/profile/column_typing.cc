@@ -152,6 +152,24 @@ bool has_code_spellings(const Column& column, const ValueCounts& counts) {
   });
 }
 
+bool has_dashed_levels(const Column& column, const ValueCounts& counts) {
+  constexpr std::size_t kLevelsMax = 32;
+  if (counts.values.size() > kLevelsMax || column.spellings.literals().size() == 0 ||
+      !has_only_integers(counts) || counts.values.front().value.number() >= 0) {
+    return false;
+  }
+  const auto ends_in = [](char sign) {
+    return [sign](std::string_view text) {
+      return text.ends_with(sign) && has_only_digits(text.substr(0, text.size() - 1));
+    };
+  };
+  const auto texts = number_spellings(column) | std::views::values | std::views::join |
+                     std::ranges::to<std::vector>();
+  return std::ranges::all_of(texts, ends_in('-')) ||
+         (std::ranges::any_of(texts, ends_in('-')) &&
+          std::ranges::any_of(distinct_text_prefixes(column, counts), ends_in('+')));
+}
+
 std::optional<std::string> find_unit(const Column& column,
                                      const ValueCounts& counts,
                                      Diagnostics& warnings) {

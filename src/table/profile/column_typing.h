@@ -32,6 +32,10 @@ struct MergedCodes {
 /// such as 3.9 and 3.10.
 [[nodiscard]] bool has_code_spellings(const Column& column, const ValueCounts& counts);
 
+/// Returns whether the final dashes of a few integers mark levels, and are no minus signs: all have
+/// one, as in 10- and 20-, or others have a plus, as in 65- and 65+.
+[[nodiscard]] bool has_dashed_levels(const Column& column, const ValueCounts& counts);
+
 /// Returns the unit that nearly all strings of `column` have, if they are quantities. Appends a
 /// warning instead if they have several units.
 [[nodiscard]] std::optional<std::string> find_unit(const Column& column,

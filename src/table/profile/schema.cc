@@ -129,7 +129,9 @@ class SchemaInference {
   bool adopt_date_order(std::size_t n) {
     ColumnSummary& own = schema_.columns[n];
     const std::optional<std::string> swapped = swapped_date_format(own.date_format);
-    if (!swapped) {
+    const ValueCounts counts = count_values(table_.columns[n]);
+    if (!swapped || find_year_first_format(distinct_text_prefixes(table_.columns[n], counts),
+                                           own.date_format)) {
       return false;
     }
     std::set<std::string> proven;
@@ -144,7 +146,7 @@ class SchemaInference {
     if (proven.size() == 1) {
       Column& column = table_.columns[n];
       column.date_format = *proven.begin();
-      own = summarize_column(column, count_values(column), own.type, column.date_format);
+      own = summarize_column(column, counts, own.type, column.date_format);
     }
     return proven.size() == 1;
   }

@@ -166,42 +166,76 @@ class SeparatorChooser {
     return choice;
   }
 
-  /// Marks the columns whose `choices` misread a file that has another decimal separator than
-  /// others.
-  void check_files(std::span<const ColumnTally> tallies, std::span<SeparatorChoice> choices) const {
+  /// Corrects `choices` by the decimal separator of each file, if the files have several dialects.
+  void follow_files(std::span<const ColumnTally> tallies,
+                    std::span<SeparatorChoice> choices) const {
     const auto has = [&](char decimal) {
       return std::ranges::any_of(tallies, [&](const ColumnTally& tally) {
         return tally.is_numeric && tally.rows_for(decimal) > 0;
       });
     };
-    if (table_.delimiter != Table::kSeveralDelimiters || !has('.') || !has(',')) {
+    const auto is_open = [](const SeparatorChoice& choice) { return choice.ambiguity.has_value(); };
+    if (table_.delimiter != Table::kSeveralDelimiters ||
+        !((has('.') && has(',')) || std::ranges::any_of(choices, is_open))) {
       return;
     }
+    const std::vector<ColumnTally> files = tally_files(tallies);
+    for (std::size_t n = 0; n < files.size(); ++n) {
+      if (tallies[n].is_numeric) {
+        choices[n].ambiguity.reset();
+        follow_column(table_.columns[n], '.', files[n].point, choices[n]);
+        follow_column(table_.columns[n], ',', files[n].comma, choices[n]);
+      }
+    }
+  }
+
+ private:
+  /// Sorts each column's ambiguous numbers by what the other numbers of their file prove.
+  [[nodiscard]] std::vector<ColumnTally> tally_files(std::span<const ColumnTally> tallies) const {
+    std::vector<ColumnTally> sorted(tallies.size());
     for (std::size_t begin = 0; const std::size_t end : table_.file_ends) {
       std::vector<ColumnTally> own(tallies.size());
       for (std::size_t n = 0; n < own.size(); ++n) {
         own[n] = tallies[n].is_numeric ? tally_separators(table_.columns[n], begin, end) : own[n];
       }
       const SeparatorChooser file(table_, own);
-      for (std::size_t n = 0; n < own.size() && (file.for_points_ == 0) != (file.for_commas_ == 0);
-           ++n) {
+      const bool is_proven = (file.for_points_ == 0) != (file.for_commas_ == 0);
+      for (std::size_t n = 0; n < own.size(); ++n) {
         for (const char separator : {'.', ','}) {
-          const Use use =
-              (separator == '.') == (file.for_points_ > 0) ? Use::kDecimals : Use::kThousands;
-          if (const Tally& rows = own[n].of(separator).ambiguous;
-              rows.rows > 0 && choices[n].separators.of(separator) != use) {
-            Diagnostic& error =
-                choices[n].ambiguity.emplace(ambiguity(table_.columns[n], rows.first, separator));
-            error.message += ", and the files have different decimal separators; save them alike";
-            error.remedy = {};
-          }
+          SeparatorTally& all = separator == '.' ? sorted[n].point : sorted[n].comma;
+          const Tally& rows = own[n].of(separator).ambiguous;
+          (!is_proven                                     ? all.ambiguous
+           : (separator == '.') == (file.for_points_ > 0) ? all.decimals
+                                                          : all.thousands)
+              .add(rows.first, rows.rows);
         }
       }
       begin = end;
     }
+    return sorted;
   }
 
- private:
+  /// Gives `separator` the use on which the `files` agree. A column has only one reading.
+  static void follow_column(const Column& column,
+                            char separator,
+                            const SeparatorTally& files,
+                            SeparatorChoice& choice) {
+    Use& use = choice.separators.of(separator);
+    if (use == Use::kUnknown && files.ambiguous.rows > 0) {
+      choice.ambiguity = ambiguity(column, files.ambiguous.first, separator);
+      return;
+    }
+    if (use == Use::kUnknown && files.decimals.rows + files.thousands.rows > 0) {
+      use = files.decimals.rows > 0 ? Use::kDecimals : Use::kThousands;
+    }
+    if (const Tally& misread = use == Use::kDecimals ? files.thousands : files.decimals;
+        misread.rows > 0) {
+      Diagnostic& error = choice.ambiguity.emplace(ambiguity(column, misread.first, separator));
+      error.message += ", and the files have different decimal separators; save them alike";
+      error.remedy = {};
+    }
+  }
+
   [[nodiscard]] bool has_conventional_points() const {
     return table_.delimiter == ',' && for_points_ > 0;
   }
@@ -292,7 +326,7 @@ TableSeparators choose_separators(const Table& table,
   for (std::size_t n = 0; n < tallies.size(); ++n) {
     chosen.columns.push_back(chooser.choose(table.columns[n], tallies[n]));
   }
-  chooser.check_files(tallies, chosen.columns);
+  chooser.follow_files(tallies, chosen.columns);
   return chosen;
 }
 
