@@ -25,6 +25,7 @@
 #include "model/explanation/importance.h"
 #include "model/explanation/shapley.h"
 #include "model/input_counts.h"
+#include "model/input_warnings.h"
 #include "model/pretrained/runtime.h"
 #include "pipeline/embed/backbone_source.h"
 #include "pipeline/predict/class_decision.h"
@@ -41,6 +42,7 @@ struct Model::Impl {
   std::shared_ptr<const model::Model> loaded;
   std::vector<std::string> input_names;
   std::vector<std::size_t> used_inputs;  // The index in `input_names` of each encoded column.
+  bool has_only_numbers = true;  // Whether every encoded column is a number, and not a date.
 };
 
 namespace {
@@ -182,6 +184,7 @@ Model pipeline::ApiAccess::make_model(formats::ModelFile file, const std::string
       throw invalid_input(name + ": the model's encoder does not match its column names");
     }
     impl->used_inputs.push_back(found->second);
+    impl->has_only_numbers = impl->has_only_numbers && model::is_plain_number(column);
   }
   return Model(std::move(impl));
 }
@@ -289,12 +292,12 @@ bool Model::has_column_names() const {
 
 bool Model::takes_plain_numbers() const {
   const model::Signature& signature = impl_->loaded->signature();
-  return !signature.backbone &&
-         std::ranges::all_of(signature.encoder.columns(), [](const table::EncodedColumn& column) {
-           const auto* const number = std::get_if<table::NumericInput>(&column.input);
-           return number == nullptr ? std::holds_alternative<table::CategoricalInput>(column.input)
-                                    : number->date_format.empty();
-         });
+  const auto takes_number = [](const table::EncodedColumn& column) {
+    return model::is_plain_number(column) ||
+           std::holds_alternative<table::CategoricalInput>(column.input);
+  };
+  return !signature.backbone && (impl_->has_only_numbers ||
+                                 std::ranges::all_of(signature.encoder.columns(), takes_number));
 }
 
 const std::vector<std::string>& Model::target_names() const {
@@ -407,7 +410,9 @@ PredictionResult Model::predict(const MatrixView& matrix, const RunOptions& opti
       model::RecordRows{&records, rows}, {pipeline::thread_count(options), options.stop});
   PredictionResult result =
       pipeline::to_prediction_result(predictions.view(impl_->loaded->layout()));
-  result.warnings.append_range(impl_->loaded->signature().input_warnings(records, {}, {}));
+  if (!impl_->has_only_numbers || std::ranges::any_of(records.cells, &table::Cell::is_missing)) {
+    result.warnings.append_range(impl_->loaded->signature().input_warnings(records, {}, {}));
+  }
   return result;
 }
 

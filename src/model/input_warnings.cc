@@ -183,12 +183,6 @@ std::optional<Diagnostic> respelled_category_warning(const auto& column,
                        "which is taken for the training category " + formats::in_quotes(known));
 }
 
-/// Returns whether most_specific_warning() can concern only the column's missing values.
-bool is_plain_number(const table::EncodedColumn& known) {
-  const auto* const number = std::get_if<table::NumericInput>(&known.input);
-  return number != nullptr && number->date_format.empty();
-}
-
 std::optional<Diagnostic> notation_warning(const auto& column, const table::EncodedColumn& known) {
   if (const auto* const category = std::get_if<table::CategoricalInput>(&known.input)) {
     return respelled_category_warning(column, *category);
@@ -207,6 +201,11 @@ std::optional<Diagnostic> most_specific_warning(const auto& column,
 }
 
 }  // namespace
+
+bool is_plain_number(const table::EncodedColumn& known) {
+  const auto* const number = std::get_if<table::NumericInput>(&known.input);
+  return number != nullptr && number->date_format.empty();
+}
 
 std::set<double> numeric_labels(const std::vector<std::string>& labels) {
   std::set<double> numbers;

@@ -10,6 +10,10 @@
 
 namespace gradmill::model {
 
+/// Returns whether `known` is a number and not a date. In records, only its missing values and
+/// drift can cause a warning.
+[[nodiscard]] bool is_plain_number(const table::EncodedColumn& known);
+
 /// Returns the values of the labels that parse as numbers.
 [[nodiscard]] std::set<double> numeric_labels(const std::vector<std::string>& labels);
 
