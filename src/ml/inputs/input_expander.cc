@@ -26,6 +26,13 @@ InputExpander<T>::InputExpander(const InputLayout& layout, const Kernels& set)
     if (layout.inputs_of(field) == 0) {
       continue;
     }
+    const auto is_plain_number = [](const InputField& any) {
+      return any.encoding == InputEncoding::kNumber && any.edges.empty();
+    };
+    if (n > 0 && is_plain_number(field) && is_plain_number(layout.fields[n - 1])) {
+      ++fields_.back().numbers;
+      continue;
+    }
     Field& added = fields_.emplace_back(Field{field, offsets[n]});
     if (field.encoding != InputEncoding::kNumber || field.edges.empty()) {
       continue;
@@ -68,6 +75,34 @@ void InputExpander<T>::expand(const CompactRows& from,
 }
 
 template <class T>
+void InputExpander<T>::expand_numbers(const Field& placed,
+                                      const CompactRows& from,
+                                      std::span<const std::uint32_t> rows) {
+  const NumberEncoding<T> encoding = {
+      inverse_clip_, placed.edges.data(), placed.slopes.data(), placed.edges.size()};
+  const auto* const values = from.values + placed.at.value;
+  T* const to = strip_.data() + placed.at.input;
+  alignas(kLaneBytes) std::array<T, kLanes<T>> lanes{};
+  // The lanes hold the rows of one number or the numbers of one row, whichever takes fewer steps.
+  if (rows.size() * rounded_up(placed.numbers, kLanes<T>) >= placed.numbers * kLanes<T>) {
+    for (std::size_t n = 0; n < placed.numbers; ++n) {
+      for (std::size_t k = 0; k < rows.size(); ++k) {
+        lanes[k] = values[rows[k] * row_width_ + n];
+      }
+      table_.expand_numbers(to + n, stride_, lanes.data(), rows.size(), encoding);
+    }
+    return;
+  }
+  for (std::size_t k = 0; k < rows.size(); ++k) {
+    for (std::size_t n = 0; n < placed.numbers; n += kLanes<T>) {
+      const std::size_t count = std::min(kLanes<T>, placed.numbers - n);
+      std::copy_n(values + rows[k] * row_width_ + n, count, lanes.data());
+      table_.expand_numbers(to + k * stride_ + n, 1, lanes.data(), count, encoding);
+    }
+  }
+}
+
+template <class T>
 void InputExpander<T>::expand_field(const Field& placed,
                                     const CompactRows& from,
                                     const T* tables,
@@ -78,16 +113,7 @@ void InputExpander<T>::expand_field(const Field& placed,
   };
   T* const to = strip_.data() + placed.at.input;
   if (field.encoding == InputEncoding::kNumber || field.encoding == InputEncoding::kPeriodic) {
-    alignas(kLaneBytes) std::array<T, kLanes<T>> numbers{};
-    for (std::size_t k = 0; k < rows.size(); ++k) {
-      numbers[k] = *values(k);
-    }
-    table_.expand_numbers(
-        to,
-        stride_,
-        numbers.data(),
-        rows.size(),
-        {inverse_clip_, placed.edges.data(), placed.slopes.data(), placed.edges.size()});
+    expand_numbers(placed, from, rows);
   } else if (field.encoding == InputEncoding::kOneHot) {
     for (std::size_t k = 0; k < rows.size(); ++k) {
       if (const std::uint32_t id = field.id_of(*values(k)); id != 0) {

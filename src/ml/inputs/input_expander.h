@@ -35,8 +35,12 @@ class InputExpander {
     FieldOffsets at;
     AlignedArray<T> edges{};  // See NumberEncoding.
     AlignedArray<T> slopes{};
+    std::size_t numbers = 1;  // Adjacent numbers without bins share one Field.
   };
 
+  void expand_numbers(const Field& placed,
+                      const CompactRows& from,
+                      std::span<const std::uint32_t> rows);
   void expand_field(const Field& placed,
                     const CompactRows& from,
                     const T* tables,

@@ -64,7 +64,7 @@ template <Walk walk, std::size_t Rows, std::size_t Vectors, class T>
     V row[Vectors];
 #pragma GCC unroll 4
     for (std::size_t v = 0; v < Vectors; ++v) {
-      if constexpr (Vectors == kTileVectors) {
+      if constexpr (Vectors >= kTileVectors) {
         __builtin_prefetch(from + kPrefetchRows * w.ld + v * V::kCount);
       }
       row[v] = V::load(from + v * V::kCount);
@@ -137,6 +137,13 @@ void panel_product(T* c,
                    const T* bias,
                    bool accumulate) {
   using V = Lanes<T>;
+  if constexpr (walk == Walk::kRows && kTileVectors < kPanelVectors) {
+    // One row is bound by memory. A tile of the panel's width reads the weights in their order.
+    if (rows == 1 && vectors == kPanelVectors) {
+      panel_tile<1, kPanelVectors, walk>(c, ldc, a, w, depth, bias, accumulate);
+      return;
+    }
+  }
   for_each_tile(vectors, kTileVectors, [&](std::size_t first_vector, std::size_t count) {
     with_constant<kTileVectors>(count, [&]<std::size_t Vectors>(Index<Vectors>) {
       constexpr std::size_t kRowsMost = std::size_t{12} < kTileAccumulators / Vectors

@@ -142,6 +142,16 @@ TEST(CompactRows, PredictLikeTheReferenceInAnyBatchAndInstructionSet) {
   expect_reference_predictions(periodic_rule(23, 3));
 }
 
+TEST(CompactRows, ExpandAdjacentNumbersLikeTheReference) {
+  for (const std::size_t numbers : {2U, 16U, 37U}) {
+    TrainingConfig rule = compact_rule();
+    rule.inputs.fields.insert(rule.inputs.fields.begin() + 1, numbers, {InputEncoding::kNumber});
+    rule.topology.units.front() = rule.inputs.dense_inputs();
+    expect_reference_predictions(rule);
+    expect_reference_steps(rule, 37);
+  }
+}
+
 // CMakeLists.txt runs this test with each instruction set.
 TEST(CompactRows, TrainToAKnownChecksumWithAnyThreadCount) {
   TrainingConfig rule = compact_rule();
