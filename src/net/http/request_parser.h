@@ -42,9 +42,6 @@ class RequestParser final : public beast::http::basic_parser<true> {
                      beast::string_view value,
                      error_code& /*error*/) override {
     using beast::http::field;
-    if (is_header_done()) {
-      return;  // Ignore trailers: the handler has already acted on the headers.
-    }
     // Prevent request smuggling: reject any length or host that a proxy might read differently.
     const bool is_coding = known == field::transfer_encoding;
     if (is_coding && (!beast::iequals(value, "chunked") || !is_http_1_1())) {
@@ -59,11 +56,11 @@ class RequestParser final : public beast::http::basic_parser<true> {
     }
     request_.headers.emplace_back(lower_case(name), value);
   }
-  // Newer releases of Beast pass trailers here instead, so this cannot be marked `override`.
+  // Trailers are ignored, because the handler has already acted on the headers.
   void on_trailer_field_impl(beast::http::field,
                              beast::string_view,
                              beast::string_view,
-                             error_code&) {}  // NOLINT
+                             error_code&) override {}
   std::size_t on_body_impl(beast::string_view chunk, error_code& /*error*/) override {
     sink_(chunk);
     return chunk.size();
