@@ -51,13 +51,16 @@ std::string in_quotes(const std::string& text) {
   return quoted + '"';
 }
 
-/// Writes CSV with a header that cannot be mistaken for data.
-std::string csv_of(const table::Table& table) {
+/// Writes CSV with the header `names`. A further row of zeros ends the header, because the table's
+/// first row could pass for units.
+std::string csv_of(const table::Table& table, const std::vector<std::string>& names) {
   std::string text = "sep=,\n";
-  for (std::size_t n = 0; n < table.columns.size(); ++n) {
-    text += (n == 0 ? "" : ",") + std::string("name of column ") + std::to_string(n);
+  for (const auto& row : {names, std::vector<std::string>(names.size(), "0")}) {
+    for (std::size_t n = 0; n < row.size(); ++n) {
+      text += (n == 0 ? "" : ",") + row[n];
+    }
+    text += '\n';
   }
-  text += '\n';
   for (std::size_t row = 0; row < table.rows(); ++row) {
     for (std::size_t n = 0; n < table.columns.size(); ++n) {
       const table::Column& column = table.columns[n];
@@ -85,9 +88,12 @@ void check(const table::Table& table, bool is_json) {
   if (table.columns.size() < 2) {
     return;  // A row with only a missing value would be a blank line.
   }
-  const table::Table again =
-      table::parse_table(csv_of(table), "again", {.expected = {"name of column 0"}});
-  GRADMILL_CHECK(again.rows() == table.rows());
+  std::vector<std::string> names(table.columns.size());
+  for (std::size_t n = 0; n < names.size(); ++n) {
+    names[n] = "name of column " + std::to_string(n);
+  }
+  const table::Table again = table::parse_table(csv_of(table, names), "again", {.expected = names});
+  GRADMILL_CHECK(again.rows() == table.rows() + 1);
   GRADMILL_CHECK(again.columns.size() == table.columns.size());
 }
 
