@@ -32,6 +32,7 @@ jobs:
         run: |
           names='["standard", "quality"]'
           if [ "$ALL" = true ]; then
+            # shellcheck disable=SC2266  # scripts/test is not the command test.
             names=$(scripts/test --suite list | cut -d' ' -f1 | jq -Rnc '[inputs]')
           fi
           echo "names=$names" >>"$GITHUB_OUTPUT"
