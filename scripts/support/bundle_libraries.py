@@ -82,6 +82,17 @@ def remove_build_paths(path, prefix):
     path.write_bytes(path.read_bytes().replace(old, b"/proc/none".ljust(len(old), b"/")))
 
 
+def write_empty_icu_data(path):
+    """Writes a library that stands in for ICU's 33 MB of locale data.
+
+    SQLite links ICU for collations, and libcurl for the domains of cookies. gradmill uses neither. Case folding, which
+    SQLite's LIKE needs, is part of ICU's code.
+    """
+    source = f"const char icudt{path.suffix[1:]}_dat[64] __attribute__((aligned(16))) = {{0}};"
+    subprocess.run(["gcc", "-shared", "-s", f"-Wl,-soname,{path.name}", "-o", path, "-xc", "-"],
+                   input=source, text=True, check=True)
+
+
 def conda_libraries(prefix, binaries):
     """Returns the libraries in `prefix` that the binaries load, by the names under which they are loaded."""
     listing = subprocess.check_output(["ldd", *binaries], text=True)
@@ -124,7 +135,10 @@ def main(kind, prefix, copies, licences, *binaries):
     copy_licences(prefix, libraries.values(), licences)
     copies.mkdir(parents=True)
     for name, path in libraries.items():
-        subprocess.run(["strip", "--strip-unneeded", "-o", copies / name, path], check=True)
+        if name.startswith("libicudata."):
+            write_empty_icu_data(copies / name)
+        else:
+            subprocess.run(["strip", "--strip-unneeded", "-o", copies / name, path], check=True)
         remove_build_paths(copies / name, prefix)
     if kind == "wheel":
         prepare_for_auditwheel(copies, binaries)

@@ -33,7 +33,8 @@ def deb(build_tree):
         Path(run(command, timeout=BUILD_SECONDS).strip()).rename(path)
 
     programs = [build_tree / "bin" / name for name in ("client", "coordinator", "compute_node")]
-    sources = [ROOT / "scripts/package", *ROOT.glob("deploy/debian/*"), *ROOT.glob("completions/*")]
+    sources = [ROOT / "scripts/package", ROOT / "scripts/support/bundle_libraries.py",
+               *ROOT.glob("deploy/debian/*"), *ROOT.glob("completions/*")]
     return cached(f"gradmill_{build_tree.name}.deb", programs + sources, build)
 
 

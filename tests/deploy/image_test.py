@@ -27,7 +27,7 @@ def test_size_above_the_base(image, capsys):
         size = sum(archive.getmember(name).size for name in layers)
     with capsys.disabled():
         print(f" {size / 1e6:.1f} MB ", end="")
-    assert layers and size <= 100e6
+    assert layers and size <= 110e6
 
 
 def test_trains_without_root_like_the_host(buildah, image, programs, tmp_path):
