@@ -52,7 +52,7 @@ class Contents:
         found = {"labels": self.labels("finished-prediction")}
         for file in self.directory.glob("*.safetensors"):  # A bare name would mean that file.
             file.unlink()
-        for model in ("table", "table@stable", "data"):
+        for model in ("table", "table@stable", "data@2"):
             response = self.client("predict", model, "rows.csv")
             found[model] = response["version"], response["predictions"]
         for job in ("ensemble-1", "ensemble-2", "rounds"):

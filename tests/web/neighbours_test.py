@@ -151,7 +151,8 @@ class Submissions(Case):
         self.start()
         self.train()
         for accept in "text/csv", "application/json":
-            self.refused(400, "no column 'weight'", "POST predictions?model=fruit", fruit(3).upper(),
+            self.refused(400, "no column 'weight'", "POST predictions?model=fruit",
+                         fruit(3).replace(b"weight,colour,picked,price", b"mass,hue,day,cost"),
                          {"Content-Type": "text/csv", "Accept": accept})
 
     def test_a_model_without_a_champion_is_not_served_by_name(self):

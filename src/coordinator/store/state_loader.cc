@@ -11,6 +11,7 @@
 #include "coordinator/store/record_writer.h"
 #include "coordinator/store/sql/schema.h"
 #include "ml/ensemble/learner.h"
+#include "ml/gradient/gradient_kernel.h"
 #include "ml/kernel/kernels.h"
 
 namespace gradmill::coordinator::storage {
@@ -49,6 +50,13 @@ bool has_generated_name(const StoredJob& job) {
                                                         : job.options.model;
   return job.id.starts_with("job-") && name.starts_with(model + '-') &&
          parse_integer<std::uint32_t>(std::string_view(name).substr(model.size() + 1));
+}
+
+/// Returns whether a job's result depends on the library in ml::arithmetic_id().
+bool trains_trees(const StoredJob& job) {
+  const EnsemblePlan* const plan = job.definition.specification->ensemble();
+  return plan != nullptr &&
+         std::ranges::contains(plan->portfolio.candidates, "trees", &ml::Learner::name);
 }
 
 class StateLoader {
@@ -91,15 +99,16 @@ class StateLoader {
     sql->commit();
   }
 
-  /// Fails the unfinished jobs if the arithmetic has changed, as the Eigen kernel's does on another
+  /// Fails the unfinished jobs whose arithmetic has changed, as the Eigen kernel's does on another
   /// CPU. Refusing to start would instead tie the store's models and files to the old hardware.
   void adopt_kernel_id() {
     const std::string current = ml::arithmetic_id();
     if (kernel_id_ == current) {
       return;
     }
+    const bool has_same_kernel = kernel_id_.substr(0, kernel_id_.find('+')) == ml::kernel_id();
     for (StoredJob& job : state_.jobs) {
-      if (!has_ended(job.state) || job.end.resumable) {
+      if ((!has_ended(job.state) || job.end.resumable) && (!has_same_kernel || trains_trees(job))) {
         fail(job,
              "kernel_changed",
              "the coordinator's kernel changed to " + current +

@@ -3,6 +3,8 @@
 
 #include "coordinator/store/fixture.h"
 #include "coordinator/store/sql/schema.h"
+#include "ml/gradient/gradient_kernel.h"
+#include "ml/learners/trees/tree_learner.h"
 
 namespace gradmill::coordinator::storage {
 namespace {
@@ -45,6 +47,23 @@ TEST_P(StoreContract, DoesNotResumeTheJobsOfAnotherKernelId) {
   EXPECT_EQ(state.jobs.at(0).state, JobState::kFailed);
   EXPECT_FALSE(state.jobs.at(1).end.resumable);
   EXPECT_EQ(state.jobs.at(2).state, JobState::kPending);
+}
+
+TEST_P(StoreContract, ResumesTheJobsWithoutTreesWithAnotherXGBoost) {
+  JobSpecification ensemble = specification(1);
+  ensemble.plan = EnsemblePlan();
+  ensemble.ensemble()->portfolio.candidates = {std::make_shared<const ml::TreeLearner>(
+      ml::TreeConfig{.problem = {ml::Objective::kCrossEntropy, 2, 2},
+                     .folds = 2,
+                     .inputs = {{{.width = 2}}}})};
+  JobAdded trees = added("trees");
+  trees.definition.specification = std::make_shared<const JobSpecification>(ensemble);
+  commit({added("network"), trees});
+  schema::kSettings.put(*sandbox_.connect(),
+                        {"kernel_id", 0, std::string(ml::kernel_id()) + "+xgboost-1.7.4"});
+  const StoredState state = restart();
+  EXPECT_EQ(state.jobs.at(0).state, JobState::kPending);
+  EXPECT_THAT(state.jobs.at(1).end.message, HasSubstr("kernel changed"));
 }
 
 TEST_P(StoreContract, RefusesAForeignDatabase) {
