@@ -7,7 +7,8 @@ gradmill_library(
           gradient/gradient_kernel.cc gradient/gradient_reference.cc gradient/nonzeros.cc gradient/panel_layout.cc
           inference/latency.cc inference/member.cc inference/member_settings.cc inference/predictor.cc
           inputs/compact_inputs.cc inputs/embedding_optimizer.cc inputs/input_expander.cc inputs/input_relevance.cc
-          inputs/label_variance.cc inputs/sample_blocks.cc inputs/sample_rows.cc kernel/kernels.cc metrics/class_curves.cc
+          inputs/label_variance.cc inputs/packed_embeddings.cc
+          inputs/sample_blocks.cc inputs/sample_rows.cc kernel/kernels.cc metrics/class_curves.cc
           metrics/class_totals.cc metrics/metric.cc metrics/roc_auc.cc metrics/scores.cc numerics/bin_thresholds.cc
           numerics/exact_math.cc threads/parallel.cc threads/team.cc training/batch_trainer.cc training/compact_training.cc
           training/evaluator.cc training/initial_parameters.cc training/input_scales.cc training/optimizer.cc

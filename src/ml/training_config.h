@@ -78,7 +78,11 @@ struct TrainingConfig {
   /// and `standardization` applies only to the targets.
   InputLayout inputs{};
   OutputTransform output{};
-  double embedding_rate = 0;    ///< The Adagrad learning rate of the embeddings.
+  double embedding_rate = 0;  ///< The Adagrad learning rate of the embeddings.
+  /// The initial value of Adagrad's accumulators. If it is large, rare ids take small steps.
+  double embedding_damping = 0;
+  /// If positive, a member keeps at most this many embeddings, in 8 bits; see packed_embeddings.h.
+  std::uint32_t embeddings_kept = 0;
   double category_dropout = 0;  ///< The probability of treating an embedded category as unknown.
   double text_dropout = 0;      ///< The probability of dropping a term of a text.
   // The next three need `inputs` and Adam; see input_scales.h and input_relevance.h.

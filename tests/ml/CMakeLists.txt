@@ -11,7 +11,8 @@ gradmill_library_test(
   SOURCES class_curves_test.cc contention_backoff_test.cc course_test.cc crosses_test.cc divergence_test.cc
           dropout_test.cc eigen_kernel_test.cc exact_math_test.cc finite_difference_test.cc golden_losses_test.cc
           gradient_reference_test.cc hyperparameters_test.cc initial_parameters_test.cc kernel_sets_test.cc
-          lane_math_test.cc lanes_test.cc optimizer_reference_test.cc roc_auc_test.cc rounds_test.cc row_order_test.cc
+          lane_math_test.cc lanes_test.cc optimizer_reference_test.cc packed_embeddings_test.cc
+          roc_auc_test.cc rounds_test.cc row_order_test.cc
           sample_blocks_test.cc sample_rows_test.cc sample_tiles_test.cc samples_test.cc schedule_test.cc
           server_optimizer_test.cc softmax_limits_test.cc squared_error_test.cc standardization_test.cc
           tile_loops_test.cc topology_test.cc train_batches_test.cc train_shard_test.cc trainer_test.cc

@@ -53,6 +53,10 @@ void check_inputs(const TrainingConfig& rule) {
   require_input(rule.inputs.empty() || rule.optimizer != Optimizer::kGd,
                 "an input layout cannot be used with optimizer gd");
   require_input(kAboveZero.contains(rule.frequency_max), "the highest frequency must be positive");
+  require_input(rule.embedding_damping >= 0 && rule.embedding_damping <= 1e6,
+                "the damping of the embeddings is out of range");
+  require_input(rule.embeddings_kept == 0 || rule.precision == Precision::kFloat,
+                "only embeddings in single precision can be packed");
   require_input(rule.inputs.statistics_size() + rule.inputs.cross_inputs == 0 || rule.members > 0,
                 "target statistics require an ensemble");
 }

@@ -36,6 +36,8 @@ void visit_fields(MaybeConst<TrainingConfig> auto& config, const auto& field) {
   field("deviation", config.standardization.deviation);
   field("inputs", config.inputs);
   field("frequency_max", config.frequency_max);
+  field("embedding_damping", config.embedding_damping);
+  field("embeddings_kept", config.embeddings_kept);
   field("link", config.output.link);
   field("lowest", config.output.lowest);
   field("highest", config.output.highest);

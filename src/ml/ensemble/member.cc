@@ -8,12 +8,14 @@
 #include <utility>
 #include <vector>
 
+#include "base/check.h"
 #include "base/checksum.h"
 #include "base/error.h"
 #include "ml/ensemble/early_stopping.h"
 #include "ml/ensemble/fit_checkpoint.h"
 #include "ml/ensemble/fit_start.h"
 #include "ml/ensemble/fold_metrics.h"
+#include "ml/inputs/packed_embeddings.h"
 #include "ml/parameter_bytes.h"
 #include "ml/training/batch_trainer.h"
 #include "ml/training/row_order.h"
@@ -177,12 +179,22 @@ class MemberTraining {
                              .steps = state_.step,
                              .loss = last_epoch_loss_.value_or(state_.best_loss),
                              .cancelled = attempt_.control.stop.stop_requested()};
-    const std::span<const T> block = last_epoch_loss_ ? trainer_.block() : best_block_.span();
-    const std::string parameters = bytes_from<T>(trainer_.flatten(block));
+    std::vector<T> flat =
+        trainer_.flatten(last_epoch_loss_ ? trainer_.block() : best_block_.span());
+    if constexpr (std::is_same_v<T, float>) {
+      if (rule_.embeddings_kept > 0) {
+        const std::vector<T> state = trainer_.snapshot().inputs;
+        prune_embeddings(rule_, std::span(state).first(rule_.inputs.embedding_rows()), flat);
+      }
+    }
+    const std::string parameters = bytes_from<T>(flat);
     if (state_.best_epoch == 0 || !all_finite(parameters, rule_.precision)) {
       result.diverged = !result.cancelled;
       return result;
     }
+    // The held-out rows must be predicted with the pruned embeddings, which the model will have.
+    const std::span<T> block = best_block_.span();
+    GRADMILL_CHECK(trainer_.unflatten(flat, block));
     trainer_.kernel().set_stop_token({});  // A cancelled fit needs its predictions too.
     result.delta =
         encode_fit_record({.spec = spec_,

@@ -118,6 +118,8 @@ class Member {
   /// Returns views of the parameters, in the order in which they are stored and hashed. The names
   /// `mean`, `std`, `metadata`, `crosses.*` and `backbone.*` are reserved.
   [[nodiscard]] virtual std::vector<Tensor> tensors() const = 0;
+  /// Returns the number of parameters that it has expanded from smaller tensors.
+  [[nodiscard]] virtual std::uint64_t unpacked_values() const { return 0; }
   [[nodiscard]] virtual MemberSettings settings() const { return {}; }
   /// Returns how many inputs it needs from the model's crosses; see InputLayout::cross_inputs.
   [[nodiscard]] virtual std::uint32_t cross_inputs() const { return 0; }

@@ -18,7 +18,9 @@ CompactTraining<T>::CompactTraining(const TrainingConfig& rule,
       embeddings_(rule.inputs.embedding_rows(), rule.topology.units[1], kernels()),
       scales_(rule, relevance, kernels()),
       waves_(rule.inputs.periodic_fields() * kFrequencies),
-      periodic_gradient_(inputs.periodic_size()) {}
+      periodic_gradient_(inputs.periodic_size()) {
+  std::ranges::fill(embeddings_.state(), static_cast<T>(rule.embedding_damping));
+}
 
 template <class T>
 void CompactTraining<T>::begin_step(const Dropout& dropout) {

@@ -108,6 +108,7 @@ std::vector<ml::WeightedMember> load_members(const ml::Problem& problem,
   const auto by_member = tensors_by_member(tensors, entries.size());
   std::vector<ml::WeightedMember> members;
   ml::MemberLoader load;
+  std::uint64_t unpacked = 0;  // A small file could otherwise take much memory.
   for (std::size_t n = 0; n < entries.size(); ++n) {
     const auto& [learner, settings, weight] = entries[n];
     if (n == 0 || learner != entries[n - 1].learner || settings != entries[n - 1].settings) {
@@ -119,6 +120,8 @@ std::vector<ml::WeightedMember> load_members(const ml::Problem& problem,
       load = kind(problem, settings);
     }
     members.push_back({load(by_member[n]), weight});
+    unpacked += members.back().member->unpacked_values();
+    require_input(unpacked <= ml::kParametersMax, "its members are too many or too large");
   }
   return members;
 }

@@ -90,7 +90,7 @@ class MlpExporter final : public MemberExporter {
 
   /// Returns the name of the network's raw output (logits).
   std::string add_layers(const ml::MlpMember& network, const std::string& prefix) {
-    const std::vector<ml::Tensor> tensors = network.tensors();
+    const std::vector<ml::Tensor> tensors = network.unpacked_tensors();
     const auto constant = [&](const ml::Tensor& tensor) {
       return graph_.tensor(
           prefix + tensor.name, {tensor.shape.begin(), tensor.shape.end()}, float_bytes(tensor));

@@ -16,11 +16,17 @@ namespace gradmill::ml {
 namespace {
 
 template <class T>
-std::string with_scaled_outputs(std::string_view bytes, const Topology& topology, double factor) {
+std::string with_scaled_outputs(std::string_view bytes, const MemberSpec& spec, double factor) {
+  const Topology& topology = spec.topology;
   std::vector<T> parameters = parameters_from<T>(bytes);
   const LayerView last = layer_views(topology).back();
   for (std::size_t n = last.weight; n < last.bias + last.out; ++n) {
     parameters[n] = static_cast<T>(parameters[n] * factor);
+  }
+  if (topology.layers() == 1) {  // The embeddings are then added to the outputs.
+    for (T& value : std::span(parameters).subspan(spec.dense_size(), spec.embedding_size())) {
+      value = static_cast<T>(value * factor);
+    }
   }
   return bytes_from<T>(parameters);
 }
@@ -114,7 +120,7 @@ MemberPtr MlpLearner::member(std::string_view parameters, double inverse_tempera
   }
   const auto scale = config_.precision == Precision::kFloat ? &with_scaled_outputs<float>
                                                             : &with_scaled_outputs<double>;
-  return make_mlp_member(config_, scale(parameters, config_.topology, inverse_temperature));
+  return make_mlp_member(config_, scale(parameters, member_spec(config_), inverse_temperature));
 }
 
 bool MlpLearner::underfits(std::span<const FitRecord* const> fits, Growth growth) const {

@@ -16,6 +16,8 @@ namespace gradmill::ml {
 namespace {
 
 constexpr const char* kEmbeddingTensor = "embedding";
+constexpr const char* kExponentsTensor = "embedding.exponents";
+constexpr const char* kCodesTensor = "embedding.codes";
 constexpr const char* kStatisticsTensor = "statistics";
 constexpr const char* kPeriodicPrefix = "periodic.";
 
@@ -25,7 +27,8 @@ std::string layer_tensor_name(std::size_t layer, const char* part) {
 
 /// Returns the number of layers that a network with the tensor `name` has at least.
 std::size_t layers_implied_by(const std::string& name) {
-  if (name == kEmbeddingTensor || name == kStatisticsTensor || name.starts_with(kPeriodicPrefix)) {
+  if (name == kEmbeddingTensor || name == kExponentsTensor || name == kCodesTensor ||
+      name == kStatisticsTensor || name.starts_with(kPeriodicPrefix)) {
     return 0;
   }
   for (std::size_t n = 0; n < kLayersMax; ++n) {
@@ -82,6 +85,23 @@ std::vector<Tensor> network_tensors(const MemberSpec& spec, Precision precision)
   return all;
 }
 
+/// Replaces the embeddings among `tensors` by views of their `packed` form.
+std::vector<Tensor> with_packed(std::vector<Tensor> tensors, const PackedEmbeddings& packed) {
+  const auto at = std::ranges::find(tensors, kEmbeddingTensor, &Tensor::name);
+  require_input(at != tensors.end(), "a member's input layout does not match its tensors");
+  const std::uint64_t rows = at->shape[0];
+  const std::uint64_t units = at->shape[1];
+  *at = {kCodesTensor, TensorType::kByte, {packed.codes.size() / units, units}, packed.codes};
+  tensors.insert(at, {kExponentsTensor, TensorType::kByte, {rows}, packed.exponents});
+  return tensors;
+}
+
+std::string unpacked_bytes(const MemberSpec& spec, const PackedEmbeddings& packed) {
+  std::vector<float> values(spec.embedding_size());
+  packed.unpack(values);
+  return bytes_from<float>(values);
+}
+
 /// `spec` still lacks its topology.
 MemberPtr load_network(const Problem& problem,
                        MemberSpec spec,
@@ -100,7 +120,14 @@ MemberPtr load_network(const Problem& problem,
   }
   const Precision precision =
       tensors.front().type == TensorType::kDouble ? Precision::kDouble : Precision::kFloat;
-  const std::vector<Tensor> expected = network_tensors(spec, precision);
+  std::vector<Tensor> expected = network_tensors(spec, precision);
+  std::optional<PackedEmbeddings> packed;
+  if (precision == Precision::kFloat &&
+      std::ranges::contains(tensors, kCodesTensor, &Tensor::name)) {
+    packed = {std::string(required_tensor(tensors, kExponentsTensor).data),
+              std::string(required_tensor(tensors, kCodesTensor).data)};
+    expected = with_packed(std::move(expected), *packed);
+  }
   for (const Tensor& wanted : expected) {
     const Tensor& tensor = required_tensor(tensors, wanted.name);
     if (tensor.type != wanted.type) {
@@ -113,9 +140,14 @@ MemberPtr load_network(const Problem& problem,
   std::string parameters;
   parameters.reserve(spec.parameter_size() * element_bytes(precision));
   for (const Tensor& wanted : expected) {
-    parameters += required_tensor(tensors, wanted.name).data;
+    if (wanted.name == kCodesTensor) {
+      parameters += unpacked_bytes(spec, *packed);
+    } else if (wanted.name != kExponentsTensor) {
+      parameters += required_tensor(tensors, wanted.name).data;
+    }
   }
-  return std::make_shared<MlpMember>(std::move(spec), activation, precision, std::move(parameters));
+  return std::make_shared<MlpMember>(
+      std::move(spec), activation, precision, std::move(parameters), std::move(packed));
 }
 
 template <class T>
@@ -134,11 +166,13 @@ std::string with_added_values(std::string_view bytes,
 MlpMember::MlpMember(MemberSpec spec,
                      Activation activation,
                      Precision precision,
-                     std::string parameters)
+                     std::string parameters,
+                     std::optional<PackedEmbeddings> packed)
     : spec_(std::move(spec)),
       activation_(activation),
       precision_(precision),
-      parameters_(std::move(parameters)) {
+      parameters_(std::move(parameters)),
+      packed_(std::move(packed)) {
   GRADMILL_CHECK(parameters_.empty() ||
                  parameters_.size() == spec_.parameter_size() * element_bytes(precision_));
 }
@@ -174,6 +208,10 @@ MemberDescription MlpMember::description() const {
 }
 
 std::vector<Tensor> MlpMember::tensors() const {
+  return packed_ ? with_packed(unpacked_tensors(), *packed_) : unpacked_tensors();
+}
+
+std::vector<Tensor> MlpMember::unpacked_tensors() const {
   std::vector<Tensor> all = network_tensors(spec_, precision_);
   std::string_view rest = parameters_;
   for (Tensor& tensor : all) {
@@ -188,12 +226,22 @@ MemberPtr MlpMember::with_logit_offsets(std::span<const double> offsets) const {
       precision_ == Precision::kFloat ? &with_added_values<float> : &with_added_values<double>;
   const std::size_t bias = layer_views(spec_.topology).back().bias;
   return std::make_shared<MlpMember>(
-      spec_, activation_, precision_, add(parameters_, bias, offsets));
+      spec_, activation_, precision_, add(parameters_, bias, offsets), packed_);
 }
 
 MemberPtr make_mlp_member(const TrainingConfig& config, std::string parameters) {
+  const MemberSpec spec = member_spec(config);
+  std::optional<PackedEmbeddings> packed;
+  if (config.embeddings_kept > 0 && spec.embedding_size() > 0 && !parameters.empty()) {
+    const std::size_t first = spec.dense_size() * sizeof(float);
+    const std::size_t size = spec.embedding_size() * sizeof(float);
+    packed = PackedEmbeddings::of(
+        parameters_from<float>(std::string_view(parameters).substr(first, size)),
+        spec.topology.units[1]);
+    parameters.replace(first, size, unpacked_bytes(spec, *packed));
+  }
   return std::make_shared<MlpMember>(
-      member_spec(config), config.activation, config.precision, std::move(parameters));
+      spec, config.activation, config.precision, std::move(parameters), std::move(packed));
 }
 
 Topology topology_of(std::span<const Tensor> tensors) {

@@ -1,25 +1,33 @@
 // A trained MLP as a member of a model.
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include "ml/inference/latency.h"
 #include "ml/inference/member.h"
+#include "ml/inputs/packed_embeddings.h"
 #include "ml/member_spec.h"
 #include "ml/training_config.h"
 
 namespace gradmill::ml {
 
 /// The tensors are `layers.N.weight` [out, in] and `layers.N.bias` [out] by layer, followed by the
-/// lookup tables `embedding` and `statistics` if the input layout has them. The settings are
-/// `activation` and, unless they have their defaults, `inputs`, `link`, `lowest` and `highest`.
+/// lookup tables `embedding` and `statistics` if the input layout has them. Packed embeddings are
+/// `embedding.exponents` [rows] and `embedding.codes` [stored rows, units] instead. The settings
+/// are `activation` and, unless they have their defaults, `inputs`, `link`, `lowest` and `highest`.
 class MlpMember final : public Member {
  public:
   static constexpr const char* kLearner = "mlp";
 
   /// `parameters` is the little-endian flat vector, [spec.parameter_size()]. If it is empty, the
-  /// member only describes a network: its tensors have no data, and it cannot be prepared.
-  MlpMember(MemberSpec spec, Activation activation, Precision precision, std::string parameters);
+  /// member only describes a network: its tensors have no data, and it cannot be prepared. If the
+  /// embeddings are stored `packed`, `parameters` has their unpacked values.
+  MlpMember(MemberSpec spec,
+            Activation activation,
+            Precision precision,
+            std::string parameters,
+            std::optional<PackedEmbeddings> packed = {});
 
   /// The MemberKind of MLPs.
   [[nodiscard]] static MemberLoader loader(const Problem& problem, const MemberSettings& settings);
@@ -27,6 +35,11 @@ class MlpMember final : public Member {
   [[nodiscard]] std::string_view learner() const override { return kLearner; }
   [[nodiscard]] MemberDescription description() const override;
   [[nodiscard]] std::vector<Tensor> tensors() const override;
+  /// Like tensors(), with the embeddings unpacked.
+  [[nodiscard]] std::vector<Tensor> unpacked_tensors() const;
+  [[nodiscard]] std::uint64_t unpacked_values() const override {
+    return packed_ ? spec_.embedding_size() : 0;
+  }
   [[nodiscard]] MemberSettings settings() const override;
   [[nodiscard]] std::uint32_t cross_inputs() const override { return spec_.inputs.cross_inputs; }
   [[nodiscard]] double latency() const override { return network_latency(spec_); }
@@ -44,6 +57,7 @@ class MlpMember final : public Member {
   Activation activation_;
   Precision precision_;
   std::string parameters_;
+  std::optional<PackedEmbeddings> packed_;
 };
 
 /// Returns the network that `config` describes. `parameters` has network_bytes(config), or is

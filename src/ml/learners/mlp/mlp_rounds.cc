@@ -128,7 +128,8 @@ class RoundMerge {
     message_.embeddings.append(
         bounds.of_rows(std::vector(rows, rows + member_spec(rule_).embedding_size()), units),
         units);
-    message_.accumulators.resize(message_.embeddings.scales.size());
+    message_.accumulators.assign(message_.embeddings.scales.size(),
+                                 static_cast<T>(rule_.embedding_damping));
     flat.resize(layers);
     message_.layers = bounds.of_layers(flat);
     outer_.velocity.resize(message_.layers.size());

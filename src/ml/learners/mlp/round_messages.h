@@ -8,6 +8,7 @@
 #include "ml/ensemble/fold_metrics.h"
 #include "ml/ensemble/quantization.h"
 #include "ml/ensemble/round_codec.h"
+#include "ml/inputs/packed_embeddings.h"
 #include "ml/learners/mlp/mlp_rounds.h"
 
 namespace gradmill::ml {
@@ -99,7 +100,7 @@ struct RoundAnswer {
   }
 };
 
-/// Returns a member's flat parameters.
+/// Returns a member's flat parameters. Those of the last round have pruned embeddings.
 template <class T>
 [[nodiscard]] std::vector<T> flat_parameters(const TrainingConfig& rule,
                                              const RoundMessage<T>& message) {
@@ -107,6 +108,11 @@ template <class T>
   const std::size_t embeddings = member_spec(rule).embedding_size();
   flat.resize(flat.size() + embeddings);
   message.embeddings.add_to(std::span(flat).last(embeddings), rule.topology.units[1]);
+  if constexpr (std::is_same_v<T, float>) {
+    if (message.predicted_values > 0) {
+      prune_embeddings(rule, message.accumulators, flat);
+    }
+  }
   return flat;
 }
 
