@@ -35,6 +35,7 @@ NOT_CODES = {
     "min_loss_change",
     # Metadata keys of model files
     "cross_names",
+    "derived_names",
     "data_sha256",
     "image_fit",
     "row_fingerprint",

@@ -5,7 +5,7 @@
 namespace cpp gradmill.wire
 
 /** The protocol version. Increment it for any change that an older peer would misinterpret. */
-const i32 PROTOCOL_VERSION = 22
+const i32 PROTOCOL_VERSION = 23
 
 /** The kind of program at one end of a connection. */
 enum Role { UNKNOWN = 0, CLIENT = 1, COORDINATOR = 2, NODE = 3 }

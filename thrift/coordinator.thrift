@@ -634,6 +634,7 @@ struct ModelDetails {
   34: i32 row_width,                           // Number of values in an encoded row.
   35: bool suspects_leak,                      // True if a feature seems to reveal the label.
   61: list<string> crosses,                    // The combinations of columns whose target statistics it uses.
+  73: list<string> derived_columns,            // The numbers that it computes from two columns.
   30: list<files.FileRef> inputs,              // The first 1000 stored files that its job read.
   22: list<AliasMove> history,                 // Alias changes, oldest first.
   31: optional common.BackboneInfo backbone  // Set if the model has a pretrained network.

@@ -117,6 +117,8 @@ class Model {
   /// Returns the combinations of columns whose target statistics the model uses, such as
   /// "origin × destination × departure (hour)".
   [[nodiscard]] std::vector<std::string> crosses() const;
+  /// Returns the numbers that it computes from two columns, such as "instalment / amount".
+  [[nodiscard]] std::vector<std::string> derived_columns() const;
   /// Returns the permutation importance that training measured on a sample of rows, for each of
   /// input_names(). Returns nothing for a model with a backbone, or with more than 200 features.
   [[nodiscard]] std::vector<double> importances() const;

@@ -109,6 +109,8 @@ class AutoClassifier(ClassifierMixin, AutoEstimator):
         The validation metrics, such as "accuracy" and "log_loss".
     crosses_ : list of str
         The combinations of columns whose target statistics the model uses.
+    derived_columns_ : list of str
+        The numbers that the model computes from two columns, such as "instalment / amount".
     notes_ : list of Diagnostic
         The choices that `fit` made, such as which columns it ignored.
     warnings_ : list of Diagnostic
@@ -220,6 +222,8 @@ class AutoRegressor(MultiOutputMixin, RegressorMixin, AutoEstimator):
         The validation metrics, such as "rmse", "mae" and "r2".
     crosses_ : list of str
         The combinations of columns whose target statistics the model uses.
+    derived_columns_ : list of str
+        The numbers that the model computes from two columns, such as "instalment / amount".
     notes_ : list of Diagnostic
         The choices that `fit` made, such as which columns it ignored.
     warnings_ : list of Diagnostic

@@ -438,6 +438,7 @@ class AutoEstimator(ModelDisplay, BaseEstimator, ABC):
         self.metrics_ = model.metrics
         self.leaderboard_ = Leaderboard(model.leaderboard)
         self.crosses_ = model.crosses
+        self.derived_columns_ = model.derived_columns
         self.parameters_sha256_ = model.parameters_sha256
         self.warnings_ = [in_python_terms(warning) for warning in model.warnings]
         self.notes_ = []

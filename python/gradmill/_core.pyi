@@ -228,6 +228,9 @@ class Model:
     @property
     def crosses(self) -> list[str]: ...
 
+    @property
+    def derived_columns(self) -> list[str]: ...
+
     def training_summary(self) -> str: ...
 
     @property

@@ -206,6 +206,7 @@ void bind_model(nb::module_& module) {
       .def_prop_ro("metrics", &Model::metrics)
       .def_prop_ro("leaderboard", &Model::leaderboard)
       .def_prop_ro("crosses", &Model::crosses)
+      .def_prop_ro("derived_columns", &Model::derived_columns)
       .def("training_summary", &Model::training_summary)
       .def_prop_ro("importances", &Model::importances)
       .def_prop_ro("warnings", &Model::warnings)

@@ -327,7 +327,8 @@ def test_rejects_unusable_columns(tables, options, message):
 
 def test_leaky_version_keeps_its_warning_and_yields_to_an_honest_one(tables):
     frame = points()
-    tables.write("loans.csv", frame.assign(sued=frame.a > frame.b, y=frame.a > frame.b))
+    sued = frame.a + np.random.default_rng(4).normal(0, 0.5, len(frame)) > frame.b
+    tables.write("loans.csv", frame.assign(sued=sued, y=sued))
     assert tables.json(f"train loans.csv {SMALL}", local=False)["champion"]
     assert "--ignore sued" in tables.text("model show m")
     assert "--ignore sued" in text_of(tables.json("model show loans@1", local=False)["warnings"][0])

@@ -317,6 +317,10 @@ std::string Model::training_summary() const {
 
 std::vector<std::string> Model::crosses() const { return evaluation::stored_crosses(impl_->file); }
 
+std::vector<std::string> Model::derived_columns() const {
+  return evaluation::stored_derived_columns(impl_->file);
+}
+
 std::vector<double> Model::importances() const {
   return evaluation::stored_importances(impl_->file, impl_->input_names);
 }

@@ -108,6 +108,7 @@ struct EnsemblePlan : TrainingPlan {
   std::vector<BlobRef> cell_sums{};
   /// Describes each of their crosses to users. The text is empty for a single column.
   std::vector<std::string> cross_names{};
+  std::vector<std::string> derived_names{};  ///< Describes the encoder's derived columns.
   /// The weighted class shares or mean targets of all training rows, [outputs], which the model's
   /// mean predictions must match. Empty if class weights or the metric ask for something else.
   std::vector<double> target_means{};

@@ -43,7 +43,9 @@ void check_fields(const EnsemblePlan& plan) {
   require_input(
       portfolio.folds() > 1 || (ml::fit_count_max(portfolio) == 1 && plan.validation.empty()),
       "a job with one fold must have one fit, and no validation shards");
-  require_input(std::ranges::all_of(plan.cross_names, is_utf8), "column names must be UTF-8");
+  require_input(std::ranges::all_of(plan.cross_names, is_utf8) &&
+                    std::ranges::all_of(plan.derived_names, is_utf8),
+                "column names must be UTF-8");
   std::uint64_t parameters = 0;
   for (const ml::LearnerPtr& learner : portfolio.candidates) {
     ml::Problem problem = learner->problem();

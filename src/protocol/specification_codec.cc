@@ -72,6 +72,7 @@ void visit_fields(MaybeConst<EnsemblePlan> auto& plan, const auto& field) {
   field("spans_magnitudes", plan.portfolio.goal.spans_magnitudes);
   field("cell_sums", plan.cell_sums);
   field("cross_names", plan.cross_names);
+  field("derived_names", plan.derived_names);
   field("target_means", plan.target_means);
   field("recipe", plan.recipe);
   field("candidate_recipes", plan.candidate_recipes);

@@ -191,9 +191,9 @@ TEST(Recipe, ComparesCandidatesUnlessTheTableIsTinyOrTheNetworkIsGiven) {
     return job.specification.ensemble()->portfolio.listed();
   };
   TrainingOptions automatic = parse_training_options({});
-  EXPECT_EQ(candidates(600, automatic), 4U);
+  EXPECT_EQ(candidates(600, automatic), 5U);  // One reads a derived column.
   automatic = with(automatic, {{"learners", "mlp"}});
-  EXPECT_EQ(candidates(600, automatic), 3U);
+  EXPECT_EQ(candidates(600, automatic), 4U);
   EXPECT_EQ(candidates(100, automatic), 1U);
   EXPECT_EQ(candidates(600, small_recipe()), 1U);
 }

@@ -304,6 +304,7 @@ void show_model_file(const std::string& path, Format format, const Console& cons
   model.warnings = wire::decode_to_wire(evaluation::stored_warnings(file));
   model.split = evaluation::stored_split(file);
   model.crosses = evaluation::stored_crosses(file);
+  model.derived_columns = evaluation::stored_derived_columns(file);
   model.training_rows = static_cast<std::int64_t>(evaluation::stored_training_rows(file));
   model.options = evaluation::stored_options(file);
   wire::set_quality_warning(model, evaluation::leak_warning(file));

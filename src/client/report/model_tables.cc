@@ -150,6 +150,9 @@ Properties training_properties(const wire::ModelDetails& model) {
   for (const std::string& cross : model.crosses) {
     all.emplace_back("cross", cross);
   }
+  for (const std::string& column : model.derived_columns) {
+    all.emplace_back("derived column", column);
+  }
   if (!model.split.empty()) {
     all.emplace_back("validation split", model.split);
   }

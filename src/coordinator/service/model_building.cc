@@ -50,6 +50,7 @@ void copy_data_warnings(const formats::ModelFile& file, ModelLineage& lineage) {
   lineage.suspects_leak = !evaluation::leak_warning(file).empty();
   lineage.split = evaluation::stored_split(file);
   lineage.crosses = evaluation::stored_crosses(file);
+  lineage.derived_columns = evaluation::stored_derived_columns(file);
 }
 
 ModelLineage lineage_of(const formats::ModelFile& file, ml::Objective objective) {

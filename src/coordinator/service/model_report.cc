@@ -94,6 +94,7 @@ void fill(wire::ModelDetails& report, const ModelLineage& lineage) {
   report.suspects_leak = lineage.suspects_leak;
   report.split = lineage.split;
   report.crosses = lineage.crosses;
+  report.derived_columns = lineage.derived_columns;
   if (lineage.data_digest != Digest{}) {
     report.__set_data_sha256(wire::to_wire(lineage.data_digest));
   }

@@ -199,6 +199,7 @@ void visit_fields(MaybeConst<ModelLineage> auto& lineage, const auto& field) {
   field("suspects_leak", lineage.suspects_leak);
   field("split", lineage.split);
   field("crosses", lineage.crosses);
+  field("derived_columns", lineage.derived_columns);
   field("leaderboard", lineage.leaderboard);
   field("data", lineage.data);
   field("rows", lineage.rows);

@@ -8,12 +8,15 @@
 
 #include "base/stop.h"
 #include "ml/crosses/cross.h"
+#include "ml/numerics/bin_thresholds.h"
 
 namespace gradmill::ml {
 namespace {
 
 /// About 1,500 crosses are tried, so chance alone passes this z score in one table of 200.
 constexpr double kSignificantZ = 4.5;
+/// Likewise for a single key, whose few levels give the score a heavier tail.
+constexpr double kSignificantZOfKey = 5.5;
 constexpr double kPromisingZ = 3;
 constexpr std::size_t kPairedKeysMax = 36;
 constexpr std::size_t kExtendingKeysMax = 64;
@@ -22,8 +25,33 @@ struct ScoredCross {
   std::vector<std::size_t> keys;
   CellEffect effect{};
 
-  [[nodiscard]] double gain() const { return effect.sparse_gain + effect.size_gain; }
+  [[nodiscard]] double gain() const {
+    return keys.size() == 1 ? effect.mean_gain : effect.sparse_gain + effect.size_gain;
+  }
 };
+
+/// Returns the quantile bin of each value. Missing values have a bin of their own.
+KeyLevels quantile_levels(std::span<const double> values) {
+  constexpr std::size_t kSortedMax = 512;
+  const std::size_t bins = values.size() < 1000 ? 8 : values.size() < 8000 ? 16 : 32;
+  const auto narrowed = [](double value) {
+    return static_cast<float>(std::clamp(value, -1e38, 1e38));
+  };
+  std::vector<float> sorted;
+  for (std::size_t row = 0; row < values.size(); row += 1 + values.size() / kSortedMax) {
+    if (std::isfinite(values[row])) {
+      sorted.push_back(narrowed(values[row]));
+    }
+  }
+  std::ranges::sort(sorted);
+  const std::vector<float> thresholds = bin_thresholds(sorted, bins);
+  KeyLevels levels = {std::vector<std::uint32_t>(values.size()),
+                      static_cast<std::uint32_t>(thresholds.size() + 2)};
+  std::ranges::transform(values, levels.of_row.begin(), [&](double value) {
+    return std::isfinite(value) ? bin_of(thresholds, narrowed(value)) : levels.count - 1;
+  });
+  return levels;
+}
 
 void sort_by_gain(std::vector<ScoredCross>& crosses) {
   std::ranges::stable_sort(crosses, std::greater(), &ScoredCross::gain);
@@ -55,7 +83,51 @@ class CrossSearch {
     return std::move(result_);
   }
 
+  std::vector<std::size_t> run(
+      const std::function<Proposals(std::span<const std::size_t>)>& propose) {
+    remove_single_keys();
+    const Proposals proposals = propose(ranked_);
+    const std::vector<ScoredCross> best = best_proposals(proposals);
+    if (best.empty()) {
+      return {};
+    }
+    std::vector<SearchKey> keys;
+    keys.reserve(best.size());
+    for (const ScoredCross& number : best) {
+      keys.push_back({quantile_levels(proposals.values_of(number.keys.front()))});
+    }
+    CrossSearch among_best(keys, std::move(residuals_), options_);
+    for (std::size_t n = 0; n < best.size(); ++n) {
+      among_best.candidates_.push_back({{n}, best[n].effect});
+    }
+    among_best.accept_greedily();
+    std::vector<std::size_t> found;
+    found.reserve(among_best.result_.crosses.size());
+    for (const FoundCross& accepted : among_best.result_.crosses) {
+      found.push_back(best[accepted.keys.front()].keys.front());
+    }
+    return found;
+  }
+
  private:
+  /// Scores each proposal alone. The levels of all would take too much memory to keep.
+  [[nodiscard]] std::vector<ScoredCross> best_proposals(const Proposals& proposals) {
+    constexpr std::size_t kKeptMax = 96;
+    std::vector<ScoredCross> best;
+    for (std::size_t n = 0; n < proposals.count; ++n) {
+      throw_if_stopped(options_.stop);
+      const KeyLevels levels = quantile_levels(proposals.values_of(n));
+      const KeyLevels* const key = &levels;
+      if (ScoredCross number = {{n}, residuals_.measure(whole_, {&key, 1}).front()};
+          is_acceptable(number)) {
+        best.push_back(std::move(number));
+      }
+    }
+    sort_by_gain(best);
+    best.resize(std::min(best.size(), kKeptMax));
+    return best;
+  }
+
   [[nodiscard]] std::span<const std::size_t> strongest(std::size_t count) const {
     return std::span(ranked_).first(std::min(count, ranked_.size()));
   }
@@ -142,7 +214,10 @@ class CrossSearch {
   }
 
   [[nodiscard]] bool is_acceptable(const ScoredCross& cross) const {
-    return (cross.effect.z > kSignificantZ || cross.effect.size_gain > options_.gain_min) &&
+    const CellEffect& effect = cross.effect;
+    return (cross.keys.size() == 1
+                ? effect.z > kSignificantZOfKey
+                : effect.z > kSignificantZ || effect.size_gain > options_.gain_min) &&
            cross.gain() > options_.gain_min;
   }
 
@@ -236,6 +311,15 @@ SearchResult search_crosses(std::span<const SearchKey> keys,
                             Residuals residuals,
                             const SearchOptions& options) {
   return keys.empty() ? SearchResult() : CrossSearch(keys, std::move(residuals), options).run();
+}
+
+std::vector<std::size_t> search_numbers(
+    std::span<const SearchKey> keys,
+    Residuals residuals,
+    const SearchOptions& options,
+    const std::function<Proposals(std::span<const std::size_t>)>& propose) {
+  return keys.empty() ? std::vector<std::size_t>()
+                      : CrossSearch(keys, std::move(residuals), options).run(propose);
 }
 
 }  // namespace gradmill::ml

@@ -1,8 +1,9 @@
-// Finds the crosses that explain what the columns do not explain alone.
+// Finds the crosses and the derived numbers that explain what the columns do not explain alone.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <span>
 #include <stop_token>
 #include <vector>
@@ -48,5 +49,21 @@ struct SearchResult {
 [[nodiscard]] SearchResult search_crosses(std::span<const SearchKey> keys,
                                           Residuals residuals,
                                           const SearchOptions& options);
+
+/// Numbers that could be computed from the columns of a sample.
+struct Proposals {
+  std::size_t count = 0;
+  /// Returns one of the numbers in each row. A value that is not finite is missing.
+  std::function<std::vector<double>(std::size_t)> values_of{};
+};
+
+/// Like search_crosses(), for numbers: the quantile bins of each are scored like a cross. `propose`
+/// receives the indices of `keys`, the strongest first. Returns at most `crosses_max` proposals, in
+/// the order in which they were accepted.
+[[nodiscard]] std::vector<std::size_t> search_numbers(
+    std::span<const SearchKey> keys,
+    Residuals residuals,
+    const SearchOptions& options,
+    const std::function<Proposals(std::span<const std::size_t>)>& propose);
 
 }  // namespace gradmill::ml

@@ -26,7 +26,10 @@ LeaderboardEntry leaderboard_entry(const ml::Learner& learner, const ml::Candida
   std::vector<std::string> shown;
   for (const auto& [name, value] : summary.items()) {
     entry.hyperparameters[name] = setting_text(value);
-    if ((shown.size() < kMainSettings && value != 0) || (name == "link" && value != "identity")) {
+    if (name == "hidden" && value.empty()) {
+      shown.emplace_back("linear");
+    } else if ((shown.size() < kMainSettings && value != 0) ||
+               (name == "link" && value != "identity")) {
       shown.push_back(name + '=' + setting_text(value, 2));
     }
   }

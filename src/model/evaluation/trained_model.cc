@@ -73,6 +73,12 @@ std::string hyperparameters_text(const JobSpecification& specification,
   return text;
 }
 
+/// The derived columns come last in a row, and a member reads all of them or none.
+bool reads_last_field(const ml::WeightedMember& weighted) {
+  const ml::InputLayout inputs = ml::InputLayout::from_text(weighted.member->settings()["inputs"]);
+  return inputs.empty() || inputs.fields.back().encoding != ml::InputEncoding::kIgnored;
+}
+
 /// Completes EnsemblePlan::recipe with the candidates that have weight. Returns "" if there is
 /// none.
 std::string recipe_text(const EnsemblePlan& plan, const ml::Selection& selection) try {
@@ -263,6 +269,14 @@ std::vector<std::string> stored_lines(const formats::ModelFile& model, const std
   return {};
 }
 
+std::vector<std::string> stored_names(const formats::ModelFile& model, const char* key) {
+  std::vector<std::string> lines = stored_lines(model, key);
+  for (std::string& line : lines) {
+    line = plain_line(line.substr(0, kLineBytesMax));
+  }
+  return lines;
+}
+
 }  // namespace
 
 std::vector<std::string> labels_of(const JobSpecification& specification) {
@@ -282,6 +296,9 @@ formats::ModelFile trained_model(const JobSpecification& specification,
   if (const EnsemblePlan* const plan = specification.ensemble();
       plan != nullptr && !plan->recipe.empty()) {
     model.metadata["recipe"] = recipe_text(*plan, trained.selection);
+    if (!plan->derived_names.empty() && std::ranges::any_of(model.members, reads_last_field)) {
+      model.metadata["derived_names"] = nlohmann::json(plan->derived_names).dump();
+    }
   }
   std::string residuals = outcome.intervals.residual_quantiles.empty()
                               ? residual_quantiles(model.problem, trained.selection.out_of_fold)
@@ -356,11 +373,11 @@ std::vector<std::string> stored_warnings(const formats::ModelFile& model) {
 }
 
 std::vector<std::string> stored_crosses(const formats::ModelFile& model) {
-  std::vector<std::string> lines = stored_lines(model, "cross_names");
-  for (std::string& line : lines) {
-    line = plain_line(line.substr(0, kLineBytesMax));
-  }
-  return lines;
+  return stored_names(model, "cross_names");
+}
+
+std::vector<std::string> stored_derived_columns(const formats::ModelFile& model) {
+  return stored_names(model, "derived_names");
 }
 
 std::string stored_split(const formats::ModelFile& model) {

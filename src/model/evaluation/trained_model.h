@@ -44,6 +44,8 @@ void add_crosses(const JobSpecification& specification,
 /// Returns the names of a model's crosses of several columns, as lines of bounded number and
 /// length.
 [[nodiscard]] std::vector<std::string> stored_crosses(const formats::ModelFile& model);
+/// Likewise, the names of the derived columns that its members read.
+[[nodiscard]] std::vector<std::string> stored_derived_columns(const formats::ModelFile& model);
 
 /// Builds a model file without parameters, for checks before training.
 [[nodiscard]] formats::ModelFile untrained_model(const JobSpecification& specification);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <type_traits>
 #include <utility>
 
 #include <fmt/core.h>
@@ -70,6 +71,7 @@ RowPredictions predict_shuffled(const RowMixer& mixer,
 /// those of its donor. The result is NaN after an overflow.
 double shuffled_loss(ml::Predictor& predictor,
                      const ml::Problem& problem,
+                     const table::Encoder& encoder,
                      const ml::Shard& sample,
                      const Rows& donors,
                      std::size_t first,
@@ -83,6 +85,9 @@ double shuffled_loss(ml::Predictor& predictor,
           std::copy_n(values.data() + std::size_t{donors[row]} * sample.features + first,
                       end - first,
                       mixed.data() + row * sample.features + first);
+        }
+        if constexpr (std::is_same_v<decltype(mixed), std::vector<float>>) {
+          encoder.update_derived(mixed);
         }
         predictor.predict_outputs({sample.rows, sample.features, mixed.data()}, outputs.data());
       },
@@ -166,19 +171,21 @@ std::optional<ImportanceResult> sampled_importance(const formats::ModelFile& fil
   const std::uint32_t rows =
       std::min(view.rows / kRepeats, std::clamp(kCellsPerRepeat / columns, 32U, 300U));
   std::vector<std::size_t> offsets = signature.encoder.offsets();
-  offsets.push_back(view.features);
+  offsets.push_back(signature.encoder.derived().empty() ? view.features
+                                                        : signature.encoder.derived_offset());
   ml::Predictor predictor(file.problem, file.members, file.crosses);
   ml::SplitMix64 random(1);
   std::vector<RepeatedEstimate> losses(columns);
   for (std::uint32_t repeat = 0; repeat < kRepeats; ++repeat) {
     const ml::Shard sample = formats::decode_rows(view, repeat, rows, view.rows / rows);
     const Rows donors = random_sample(rows_from(0, rows), rows, random);
-    const double before = shuffled_loss(predictor, file.problem, sample, donors, 0, 0);
+    const auto loss = [&](std::size_t first, std::size_t end) {
+      return shuffled_loss(predictor, file.problem, signature.encoder, sample, donors, first, end);
+    };
+    const double before = loss(0, 0);
     for (std::size_t k = 0; k < columns; ++k) {
       throw_if_stopped(stop);
-      losses[k].add(
-          shuffled_loss(predictor, file.problem, sample, donors, offsets[k], offsets[k + 1]) -
-          before);
+      losses[k].add(loss(offsets[k], offsets[k + 1]) - before);
     }
   }
   ImportanceResult result{.metric = std::string(importance_metric(signature, "").name),

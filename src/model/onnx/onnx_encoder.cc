@@ -3,6 +3,7 @@
 #include "model/onnx/onnx_encoder.h"
 
 #include <algorithm>
+#include <array>
 #include <cmath>
 #include <limits>
 #include <map>
@@ -43,12 +44,23 @@ OnnxGraph::Type type_of(Element element) {
                                        : TensorProto::FLOAT;
 }
 
-Element element_of(const table::EncodedColumn& column) {
-  const auto* const number = std::get_if<table::NumericInput>(&column.input);
+Element element_of(const table::Encoder& encoder, std::size_t column) {
+  const auto* const number = std::get_if<table::NumericInput>(&encoder.columns()[column].input);
   if (number == nullptr) {
     return Element::kText;
   }
-  return needs_double(*number) ? Element::kDouble : Element::kFloat;
+  // A difference or a ratio of two close numbers magnifies their rounding errors.
+  const auto magnifies_errors = [&](const table::DerivedColumn& derived) {
+    const bool is_additive = derived.operation == table::DerivedColumn::Operation::kDifference ||
+                             derived.operation == table::DerivedColumn::Operation::kSum;
+    table::NumericInput errors = derived.input;
+    errors.mean = is_additive ? std::abs(number->mean) + number->deviation : errors.mean;
+    errors.edges.clear();
+    return (derived.left == column || derived.right == column) && needs_double(errors);
+  };
+  return needs_double(*number) || std::ranges::any_of(encoder.derived(), magnifies_errors)
+             ? Element::kDouble
+             : Element::kFloat;
 }
 
 /// Returns a column's graph input name, adding underscores if it is empty or names an output.
@@ -181,6 +193,14 @@ class FeatureNodes {
           look_up_padded(categories, values, codes, static_cast<float>(values.size()));
       keep(graph_.node("Equal", categories + ".one_hot", {code, all}), indices);
     }
+  }
+
+  /// Returns the mean that each of the `categories` stands for in `column`, as a double.
+  std::string add_means(const table::DerivedColumn& column,
+                        const table::CategoricalInput& input,
+                        const std::string& categories) {
+    const std::vector<float> known(column.means.begin(), column.means.end() - 1);
+    return as_doubles(graph_, look_up_padded(categories, input.values, known, column.means.back()));
   }
 
   /// Adds the constant feature of a compact row that has only ids.
@@ -327,20 +347,56 @@ bool is_plain_numeric(const table::EncodedColumn& column) {
   return number != nullptr && number->date_format.empty();
 }
 
+/// Returns `numbers`, double [N, numeric columns], with a further column for each derived one.
+std::string with_derived(OnnxGraph& graph,
+                         FeatureNodes& features,
+                         const table::Encoder& encoder,
+                         std::span<const std::string> inputs,
+                         const std::string& numbers) {
+  constexpr std::array kOperators = {"Div", "Sub", "Mul", "Add"};
+  const std::vector<table::EncodedColumn>& columns = encoder.columns();
+  // An infinite operand is missing too, and its product with 0 is NaN.
+  const std::string zeros = graph.node("Mul", "operands.zeros", {numbers, graph.scalar("0", 0)});
+  const std::string operands = graph.node("Add", "operands", {numbers, zeros});
+  const auto operand = [&](std::uint32_t column) {
+    const auto is_number = [](const table::EncodedColumn& other) {
+      return std::holds_alternative<table::NumericInput>(other.input);
+    };
+    return graph.gather_columns(
+        "operand." + std::to_string(column),
+        operands,
+        {std::ranges::count_if(std::span(columns).first(column), is_number)});
+  };
+  std::vector<std::string> parts = {numbers};
+  std::size_t position = encoder.derived_offset();
+  for (const table::DerivedColumn& column : encoder.derived()) {
+    const auto* const category = std::get_if<table::CategoricalInput>(&columns[column.right].input);
+    parts.push_back(graph.node(
+        kOperators.at(std::to_underlying(column.operation)),
+        "derived." + std::to_string(parts.size()),
+        {operand(column.left),
+         category != nullptr ? features.add_means(column, *category, inputs[column.right])
+                             : operand(column.right)}));
+    features.plan_number(column.input, position);
+    position += column.input.has_missing_indicator ? 2 : 1;
+  }
+  return graph.node("Concat", "numbers.derived", parts, {{"axis", 1}});
+}
+
 }  // namespace
 
 std::vector<GraphInput> graph_inputs(const table::Encoder& encoder) {
   const std::vector<table::EncodedColumn>& columns = encoder.columns();
   if (std::all_of(columns.begin(), columns.end(), is_plain_numeric)) {
-    const bool is_double = std::any_of(columns.begin(), columns.end(), [](const auto& column) {
-      return element_of(column) == Element::kDouble;
-    });
+    const bool is_double = std::ranges::any_of(
+        std::views::iota(0UZ, columns.size()),
+        [&](std::size_t n) { return element_of(encoder, n) == Element::kDouble; });
     return {{kFeatures, is_double ? Element::kDouble : Element::kFloat, columns.size()}};
   }
   std::vector<GraphInput> inputs;
   inputs.reserve(columns.size());
-  for (const table::EncodedColumn& column : columns) {
-    inputs.push_back({input_name(column.name, columns), element_of(column)});
+  for (std::size_t n = 0; n < columns.size(); ++n) {
+    inputs.push_back({input_name(columns[n].name, columns), element_of(encoder, n)});
   }
   return inputs;
 }
@@ -376,11 +432,13 @@ std::string add_encoder(OnnxGraph& graph, const table::Encoder& encoder) {
                     ? ml::InputLayout{table::compact_fields(columns[n])}.row_width()
                     : columns[n].features();
   }
-  if (position < encoder.features()) {
+  if (position < encoder.features() && encoder.derived().empty()) {
     features.add_zero(position);
   }
   if (!numbers.empty()) {
-    features.add_numbers(graph.node("Concat", "numbers", numbers, {{"axis", 1}}));
+    const std::string all = graph.node("Concat", "numbers", numbers, {{"axis", 1}});
+    features.add_numbers(
+        encoder.derived().empty() ? all : with_derived(graph, features, encoder, inputs, all));
   }
   return features.joined();
 }

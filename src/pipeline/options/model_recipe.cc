@@ -5,13 +5,19 @@
 #include "base/json_codec.h"
 #include "ml/ensemble/portfolio.h"
 #include "pipeline/options/option_table.h"
-#include "table/encode/encoder.h"
+#include "table/encode/derived_column.h"
 
 namespace gradmill::pipeline {
 
 void visit_fields(MaybeConst<NamedCross> auto& cross, const auto& field) {
   field("keys", cross.keys);
   field("prior_rows", cross.prior_rows);
+}
+
+void visit_fields(MaybeConst<NamedDerived> auto& derived, const auto& field) {
+  field("operation", derived.operation);
+  field("left", derived.left);
+  field("right", derived.right);
 }
 
 namespace {
@@ -59,6 +65,9 @@ ModelRecipe ModelRecipe::of(const formats::ModelFile& model, const std::string& 
 
 std::string ModelRecipe::text() const {
   nlohmann::json object = {{"options", options}, {"crosses", JsonMapping::write(crosses)}};
+  if (!derived.empty()) {
+    object["derived"] = JsonMapping::write(derived);
+  }
   for (const std::string& candidate : candidates) {
     object["candidates"].push_back(parse_json(candidate));
   }
@@ -76,6 +85,7 @@ ModelRecipe ModelRecipe::from_text(std::string_view text) try {
   ModelRecipe recipe;
   object.at("options").get_to(recipe.options);
   JsonMapping::read(object.at("crosses"), recipe.crosses);
+  JsonMapping::read(object.value("derived", nlohmann::json::array()), recipe.derived);
   for (const nlohmann::json& candidate : object.at("candidates")) {
     recipe.candidates.push_back(candidate.dump());
   }

@@ -8,6 +8,7 @@
 
 #include "gradmill/options.h"
 #include "model/formats/model_file.h"
+#include "table/encode/encoder.h"
 #include "table/profile/column_summary.h"
 
 namespace gradmill::pipeline {
@@ -18,10 +19,18 @@ struct NamedCross {
   double prior_rows = 1;
 };
 
+/// A table::DerivedColumn, by the names of its operands.
+struct NamedDerived {
+  table::DerivedColumn::Operation operation{};
+  std::string left{};
+  std::string right{};
+};
+
 struct ModelRecipe {
   /// The options that describe the model rather than the file or the search. Columns are named.
   OptionValues options{};
   std::vector<NamedCross> crosses{};
+  std::vector<NamedDerived> derived{};
   std::vector<std::string> candidates{};  ///< Those with weight, each from Candidate::text().
   /// The type kConstant marks a column that becomes a feature as soon as it varies.
   std::map<std::string, table::ColumnType> features{};

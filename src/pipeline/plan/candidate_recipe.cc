@@ -38,6 +38,8 @@ void visit_fields(MaybeConst<NetworkRecipe> auto& recipe, const auto& field) {
   field("embeds_codes", recipe.embeds_codes);
   field("loss", recipe.loss);
   field("reads_text", recipe.reads_text);
+  field("reads_derived", recipe.reads_derived);
+  field("embedding_damping", recipe.embedding_damping);
   field("variation", recipe.variation);
 }
 
@@ -77,9 +79,11 @@ Candidate Candidate::from_text(std::string_view text) try {
   } else {
     NetworkRecipe& network = candidate.recipe.emplace<NetworkRecipe>(NetworkRecipe{.hidden = {}});
     JsonMapping::read(object, network);
-    is_valid = is_valid && !network.hidden.empty() && network.hidden.size() < ml::kLayersMax &&
-               std::ranges::max(network.hidden) <= ml::kUnitsMax && network.steps > 0 &&
-               network.epochs >= 0 && network.epochs <= 1000 && network.periodic_width <= 64;
+    is_valid = is_valid && network.hidden.size() < ml::kLayersMax &&
+               std::ranges::all_of(
+                   network.hidden, [](auto units) { return units <= ml::kUnitsMax; }) &&
+               network.steps > 0 && network.epochs >= 0 && network.epochs <= 1000 &&
+               network.periodic_width <= 64;
   }
   require_input(is_valid, "a candidate of the model's recipe is out of range");
   return candidate;

@@ -18,7 +18,7 @@ struct NetworkRecipe {
   /// The loss of a skewed target. Candidates differ in it, so that validation can choose.
   enum Loss { kUsualLoss, kSquaredError, kOtherDeviance };
 
-  std::vector<std::uint32_t> hidden = {128, 128};
+  std::vector<std::uint32_t> hidden = {128, 128};  ///< Empty for a linear model.
   /// The optimiser's steps on 1,000 rows, in batches of 64. They grow with the square root of
   /// the number of rows.
   double steps = 1000;
@@ -39,7 +39,9 @@ struct NetworkRecipe {
   bool embeds_categories = false;
   bool embeds_codes = false;  ///< Whether numeric codes, except days, are embedded like categories.
   Loss loss = kUsualLoss;
-  bool reads_text = true;  ///< Whether the network uses the columns with free text.
+  bool reads_text = true;      ///< Whether the network uses the columns with free text.
+  bool reads_derived = false;  ///< Whether it uses the derived columns, as trees always do.
+  double embedding_damping = 0;
   /// If positive, this seeds a random choice of the learning rate, dropout and weight decay.
   std::uint32_t variation = 0;
 };

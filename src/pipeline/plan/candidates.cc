@@ -16,6 +16,8 @@ namespace {
 
 using ml::InputEncoding;
 
+constexpr double kDampedEmbeddingRate = 0.6;
+
 /// Returns the factor on the epochs of a large table, whose work grows like the square root of its
 /// rows.
 double epoch_factor(std::size_t rows) {
@@ -59,6 +61,7 @@ class CandidateBuilder {
     rule_.members = static_cast<std::uint32_t>(
         std::min<std::size_t>({rule_.members, data_.rows, data_.folds_max}));
     set_topology(recipe.hidden);
+    limit_embeddings();
     if (recipe.variation > 0) {
       vary(recipe.variation - 1);
     }
@@ -157,6 +160,10 @@ class CandidateBuilder {
     rule_.weight_decay = recipe.weight_decay;
     rule_.output_init_scale = recipe.output_init_scale;
     rule_.embedding_rate = rule_.inputs.embedding_rows() > 0 ? kEmbeddingRate : 0;
+    if (recipe.embedding_damping > 0) {
+      rule_.embedding_damping = recipe.embedding_damping;
+      rule_.embedding_rate = kDampedEmbeddingRate;
+    }
     rule_.category_dropout = has_fields(InputEncoding::kEmbedding) ? 0.05 : 0;
     rule_.text_dropout = has_fields(InputEncoding::kBag) ? 0.5 : 0;
     if (rule_.optimizer == ml::Optimizer::kAdam) {
@@ -190,7 +197,8 @@ class CandidateBuilder {
     // Embeddings are as wide as the first layer, so a large vocabulary needs a narrower layer.
     constexpr std::uint64_t kEmbeddingValuesMax = 20'000'000;  // Of all members together.
     const std::uint64_t vectors = std::uint64_t{rule_.inputs.embedding_rows()} * rule_.members;
-    while (hidden.front() > 16 && vectors * hidden.front() > kEmbeddingValuesMax) {
+    while (!hidden.empty() && hidden.front() > 16 &&
+           vectors * hidden.front() > kEmbeddingValuesMax) {
       hidden.front() /= 2;
     }
     std::vector<std::uint32_t>& units = rule_.topology.units;
@@ -198,6 +206,26 @@ class CandidateBuilder {
     units.insert(units.begin(),
                  rule_.inputs.empty() ? data_.features : rule_.inputs.dense_inputs());
     units.push_back(data_.outputs);
+  }
+
+  /// The embeddings of all members may take a few bytes for each id in the training data.
+  void limit_embeddings() {
+    constexpr double kBytesPerId = 4;
+    constexpr double kBytesMin = 1.5e6;
+    constexpr double kBytesMax = 12e6;
+    double ids = 0;
+    for (const ml::InputField& field : rule_.inputs.fields) {
+      ids += field.has_embeddings() ? (field.width + 1) / 2 : 0;
+    }
+    if (ids == 0 || rule_.precision != ml::Precision::kFloat) {
+      return;
+    }
+    const double bytes =
+        std::clamp(kBytesPerId * ids * static_cast<double>(data_.rows), kBytesMin, kBytesMax);
+    const std::uint32_t members =
+        is_large(data_) ? large_table_members(data_, options_) : rule_.members;
+    rule_.embeddings_kept =
+        static_cast<std::uint32_t>(std::max(1.0, bytes / members / rule_.topology.units[1]));
   }
 
   const DataShape& data_;
@@ -211,7 +239,22 @@ class CandidateBuilder {
 ml::TrainingConfig make_candidate(const NetworkRecipe& recipe,
                                   const DataShape& data,
                                   const TrainingOptions& options) {
-  return CandidateBuilder(recipe.reads_text ? data : without_text(data), options).make(recipe);
+  const DataShape read = recipe.reads_derived ? data : without_derived(data);
+  return CandidateBuilder(recipe.reads_text ? read : without_text(read), options).make(recipe);
+}
+
+DataShape without_derived(DataShape data) {
+  for (ml::InputField& field : std::span(data.inputs.fields).last(data.derived_fields)) {
+    field = {.encoding = InputEncoding::kIgnored};
+  }
+  return data;
+}
+
+std::uint32_t large_table_members(const DataShape& data, const TrainingOptions& options) {
+  const std::uint32_t usual = training_shard_count(data, options) > 1 ? 1 : 2;
+  return options.given.contains("members") ? options.rule.members
+         : options.is_thorough()           ? 4 * usual
+                                           : usual;
 }
 
 std::size_t count_fields(const ml::InputLayout& layout, InputEncoding encoding) {

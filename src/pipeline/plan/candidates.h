@@ -33,6 +33,10 @@ inline constexpr std::array kVariedOptions = {"eta", "dropout", "weight-decay"};
                                                 const DataShape& data,
                                                 const TrainingOptions& options);
 
+/// Returns the members of each candidate of a large table, which has more folds than that.
+[[nodiscard]] std::uint32_t large_table_members(const DataShape& data,
+                                                const TrainingOptions& options);
+
 /// Returns the number of fields in `layout` that have this encoding.
 [[nodiscard]] std::size_t count_fields(const ml::InputLayout& layout, ml::InputEncoding encoding);
 /// Changes the encoding of all fields that have the encoding `from`.
@@ -47,6 +51,8 @@ void recode_fields(ml::InputLayout& layout, ml::InputEncoding from, ml::InputEnc
   recode_fields(data.inputs, ml::InputEncoding::kBag, ml::InputEncoding::kIgnored);
   return data;
 }
+/// Returns `data` with its derived columns ignored.
+[[nodiscard]] DataShape without_derived(DataShape data);
 /// Returns false for images, embeddings, and text alone.
 [[nodiscard]] inline bool has_table_columns(const DataShape& data) {
   return !data.inputs.empty() && !has_only_text(data);

@@ -1,6 +1,5 @@
 // Chooses the columns and the crosses of columns that get target statistics.
 #include <algorithm>
-#include <cmath>
 #include <numeric>
 
 #include <fmt/format.h>
@@ -8,11 +7,11 @@
 
 #include "base/plain_text.h"
 #include "ml/crosses/cross_search.h"
-#include "ml/numerics/split_mix.h"
 #include "pipeline/plan/candidates.h"
 #include "pipeline/plan/cross_keys.h"
 #include "pipeline/plan/planning.h"
 #include "pipeline/plan/sample_weights.h"
+#include "pipeline/plan/search_sample.h"
 
 namespace gradmill::pipeline {
 namespace {
@@ -22,57 +21,6 @@ constexpr std::size_t kRowsToCrossMin = 2000;
 constexpr std::size_t kCrossesMax = 8;
 /// Bounds the tables of a model's crosses. Those of single columns are bounded by the encoder.
 constexpr std::uint64_t kCrossBytesMax = std::uint64_t{32} << 20U;
-
-double median_of(std::vector<double> values) {
-  const auto middle = values.begin() + std::ssize(values) / 2;
-  std::ranges::nth_element(values, middle);
-  return *middle;
-}
-
-/// Keeps the bulk of a target linear. A skewed target is taken by its logarithm.
-ml::LabelColumn target_column(std::vector<double> targets, bool is_skewed) {
-  const double center = is_skewed ? 0 : median_of(targets);
-  for (double& target : targets) {
-    target = std::abs(target - center);
-  }
-  std::erase(targets, 0.0);
-  const double spread = targets.empty() ? 1 : median_of(std::move(targets));
-  return {center, is_skewed ? spread : 8 * spread};
-}
-
-/// Sets the label columns of `plan`, and returns those of the sample, standardised.
-std::vector<float> plan_labels(const ml::Shard& truth,
-                               const DataShape& shape,
-                               std::span<const double> weights,
-                               ml::CrossPlan& plan) {
-  const std::size_t columns = truth.target_count == 0 && shape.outputs == 2 ? 1 : shape.outputs;
-  const double total_weight = std::accumulate(weights.begin(), weights.end(), 0.0);
-  std::vector<float> labels(truth.rows * columns);
-  std::vector<double> values(truth.rows);
-  for (std::size_t k = 0; k < columns; ++k) {
-    for (std::size_t row = 0; row < values.size(); ++row) {
-      values[row] = truth.target_count > 0 ? truth.targets[row * columns + k]
-                                           : truth.labels[row] == (columns == 1 ? 1 : k);
-    }
-    ml::LabelColumn& column = plan.labels.emplace_back();
-    if (truth.target_count > 0) {
-      column = target_column(values, shape.targets.is_skewed);
-      for (double& value : values) {
-        value = static_cast<double>(column.integer_of(value));
-      }
-    }
-    column.mean =
-        std::inner_product(values.begin(), values.end(), weights.begin(), 0.0) / total_weight;
-    const double mean = std::accumulate(values.begin(), values.end(), 0.0) / truth.rows;
-    const double variance =
-        std::inner_product(values.begin(), values.end(), values.begin(), 0.0) / truth.rows -
-        mean * mean;
-    for (std::size_t row = 0; row < values.size() && variance > 1e-12; ++row) {
-      labels[row * columns + k] = static_cast<float>((values[row] - mean) / std::sqrt(variance));
-    }
-  }
-  return labels;
-}
 
 /// Returns the weights of `rows` as the shards will have them, and sets the plan's unit.
 std::vector<double> plan_weights(const Planning& planning,
@@ -94,20 +42,6 @@ std::vector<double> plan_weights(const Planning& planning,
   plan.weight_unit = std::inner_product(weights.begin(), weights.end(), weights.begin(), 0.0) /
                      std::accumulate(weights.begin(), weights.end(), 0.0);
   return weights;
-}
-
-/// Divides the rows so that an effect must carry over from one half to the other, as it must to new
-/// rows: to other groups, or to later periods.
-std::vector<std::uint8_t> search_halves(const RowGroups& groups,
-                                        const SampleKeys& keys,
-                                        std::size_t rows) {
-  std::vector<std::uint8_t> halves(rows);
-  for (std::size_t n = 0; n < rows; ++n) {
-    halves[n] = keys.periods
-                    ? 2 * keys.period_of_row[n] >= keys.periods->levels
-                    : ml::SplitMix64(groups.of_row.empty() ? n : groups.of_row[n]).next() % 2 == 1;
-  }
-  return halves;
 }
 
 ml::SearchOptions search_options(const Planning& planning, const DataShape& shape) {
@@ -233,10 +167,10 @@ CrossChoice plan_crosses(Planning& planning,
   plan.row_width = shape.features;
   plan.periods = keys.periods;
   const std::vector<float> labels =
-      plan_labels(planning.signature.ground_truth(planning.sample(), rows),
-                  shape,
-                  plan_weights(planning, rows, plan),
-                  plan);
+      search_labels(planning.signature.ground_truth(planning.sample(), rows),
+                    shape,
+                    plan_weights(planning, rows, plan),
+                    plan.labels);
   // The sample says too little about cells that are rare in it to extrapolate much further.
   const double growth =
       std::clamp(static_cast<double>(shape.rows) / static_cast<double>(rows.size()), 1.0, 3.0);

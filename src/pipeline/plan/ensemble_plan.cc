@@ -11,6 +11,7 @@
 #include "pipeline/plan/learners.h"
 #include "pipeline/plan/planning.h"
 #include "pipeline/plan/row_split.h"
+#include "table/encode/derived_column.h"
 #include "table/profile/column_roles.h"
 
 namespace gradmill::pipeline {
@@ -163,6 +164,16 @@ std::map<std::string, table::ColumnType> constant_features(const Planning& plann
   return features;
 }
 
+std::vector<NamedDerived> named_derived_columns(const table::Encoder& encoder) {
+  std::vector<NamedDerived> named;
+  for (const table::DerivedColumn& column : encoder.derived()) {
+    named.push_back({column.operation,
+                     encoder.columns()[column.left].name,
+                     encoder.columns()[column.right].name});
+  }
+  return named;
+}
+
 }  // namespace
 
 Training plan_ensemble(Planning& planning) {
@@ -178,6 +189,8 @@ Training plan_ensemble(Planning& planning) {
     shape.folds_max = folds;
     recipe = choose_recipe(planning, shape);  // More observations call for a longer schedule.
   }
+  plan_derived_columns(planning, distinct_rows, groups, shape);
+  recipe = choose_recipe(planning, shape);
   CrossChoice crosses;
   if (would_use_crosses(planning, shape)) {
     crosses = plan_crosses(planning, distinct_rows, groups, shape);
@@ -203,9 +216,14 @@ Training plan_ensemble(Planning& planning) {
   check_latency_limit(recipe.portfolio);
   EnsemblePlan plan;
   plan.cross_names = std::move(crosses.names);
+  const table::Encoder& encoder = planning.signature.encoder;
+  for (const table::DerivedColumn& column : encoder.derived()) {
+    plan.derived_names.push_back(table::derived_name(column, encoder.columns()));
+  }
   if (!planning.is_head()) {
     const ModelRecipe stored = {.options = recipe_options(planning),
                                 .crosses = std::move(crosses.found),
+                                .derived = named_derived_columns(encoder),
                                 .features = constant_features(planning)};
     plan.recipe = stored.text();
     std::ranges::transform(

@@ -111,7 +111,8 @@ NetworkRecipe selective_network(const DataShape& data) {
           .relevance_power = has_many_columns(data) ? 1.0 : 0.0,
           .has_bins = true,
           .statistics = kOfCrosses,
-          .embeds_categories = true};
+          .embeds_categories = true,
+          .reads_derived = true};
 }
 
 /// The selective network that is compared with a binned one.
@@ -335,6 +336,7 @@ NetworkRecipe fast_network(const DataShape& data) {
     network.epochs = generous_epochs(data.rows) * std::clamp(data.outputs / 25.0, 0.32, 1.0);
     network.rate_factor = data.rows < kRowsOfSmallTable ? std::numbers::sqrt2 : 1;
     network.statistics = kOfCrosses;
+    network.reads_derived = true;
     return network;
   }
   if (is_large(data) || ml::has_classes(data.objective)) {
@@ -347,7 +349,8 @@ NetworkRecipe fast_network(const DataShape& data) {
           .input_l1 = 0.03,
           .relevance_power = 0.5,
           .statistics = kOfCrosses,
-          .embeds_categories = true};
+          .embeds_categories = true,
+          .reads_derived = true};
 }
 
 NetworkRecipe single_network(const DataShape& data) {
@@ -356,15 +359,24 @@ NetworkRecipe single_network(const DataShape& data) {
   network.hidden.assign(2, is_tiny ? 128 : 256);
   network.epochs = is_tiny ? 100 : generous_epochs(data.rows);
   network.relevance_power = has_many_columns(data) ? 1 : 0;
+  network.reads_derived = true;
   return network;
 }
 
 NetworkRecipe text_network(const DataShape& data, Effort effort) {
   NetworkRecipe network = binned_network(data);
-  network.hidden = {128};
+  network.hidden = {data.outputs > ml::kCrossLabelsMax ? 128U : 32U};
   network.epochs *= effort == Effort::kFast ? 0.6 : 1;
   network.dropout = 0.3;
   return network;
+}
+
+NetworkRecipe linear_text_model(const DataShape& data) {
+  NetworkRecipe model = binned_network(data);
+  model.hidden = {};
+  model.dropout = 0;
+  model.embedding_damping = 1;  // Early stopping then shrinks rare terms, as an L2 penalty would.
+  return model;
 }
 
 std::vector<NetworkRecipe> default_networks(const DataShape& data) {
@@ -386,14 +398,16 @@ std::vector<NetworkRecipe> default_networks(const DataShape& data) {
   if (data.rows < kRowsOfTinyTable && !has_choice) {
     networks.resize(1);
   }
-  if (compares_crosses(data)) {
+  // The other networks stay as they are, so that validation can reject these inputs.
+  if (compares_crosses(data) || data.derived_fields > 0) {
     networks.push_back({.hidden = {64, 64},
                         .dropout = ml::has_classes(data.objective) ? 0.2 : 0.05,
                         .input_l1 = 0.15,
                         .input_scale_rate = 0.1,
                         .relevance_power = 1,
                         .statistics = kOfCrosses,
-                        .embeds_categories = !ml::has_classes(data.objective)});
+                        .embeds_categories = !ml::has_classes(data.objective),
+                        .reads_derived = true});
   }
   return networks;
 }

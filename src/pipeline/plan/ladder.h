@@ -32,6 +32,8 @@ inline constexpr TreeRecipe kShallowTrees = {.depth = 4,
 
 /// Returns a network with one hidden layer, for text.
 [[nodiscard]] NetworkRecipe text_network(const DataShape& data, Effort effort);
+/// Returns a linear model of the terms, which long texts with few labels favour.
+[[nodiscard]] NetworkRecipe linear_text_model(const DataShape& data);
 
 /// Returns the further candidate with this zero-based number. It depends only on the kind of task.
 [[nodiscard]] CandidateRecipe further_candidate(const DataShape& data, std::uint32_t number);

@@ -30,7 +30,7 @@ bool shrink(Candidate& candidate) {
   const bool is_periodic = !network.has_bins && network.frequency_max > 0;
   if (candidate.growth_steps > 0) {
     --candidate.growth_steps;
-  } else if (network.hidden.front() > (is_periodic ? 32 : 16)) {
+  } else if (!network.hidden.empty() && network.hidden.front() > (is_periodic ? 32 : 16)) {
     for (std::uint32_t& units : network.hidden) {
       units = (units + 1) / 2;
     }

@@ -152,6 +152,7 @@ std::vector<Candidate> further_candidates(const DataShape& data,
     auto* const network = std::get_if<NetworkRecipe>(&candidate.recipe);
     if (network != nullptr && has_table_columns(data)) {
       network->reads_text = number % 2 == 1;
+      network->reads_derived = number % 2 == 0;
     } else if (network != nullptr) {  // The portfolio does not suit a head, or text alone.
       *network = first;
       network->variation = number + 1;

@@ -50,6 +50,13 @@ void plan_columns(Planning& planning);
 /// Returns the rule that makes `folds` folds of `planning.rows`, and of the rows that it lacks.
 [[nodiscard]] HashRule hash_rule(const Planning& planning, std::uint64_t folds);
 
+/// Searches distinct `rows` of the sample, which form these `groups`, and adds the derived columns
+/// that it finds to the encoder and to `shape`. With a recipe, its columns replace the search.
+void plan_derived_columns(Planning& planning,
+                          const model::Rows& rows,
+                          const RowGroups& groups,
+                          DataShape& shape);
+
 /// The crosses of a table, in the order that DataShape describes.
 struct CrossChoice {
   ml::CrossPlan plan{};              ///< Without its folds.

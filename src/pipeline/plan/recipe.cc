@@ -10,6 +10,7 @@
 
 #include "base/error.h"
 #include "ml/config/hyperparameters.h"
+#include "ml/crosses/cross.h"
 #include "ml/ensemble/portfolio.h"
 #include "ml/learners/mlp/growth.h"
 #include "pipeline/options/option_scope.h"
@@ -32,7 +33,14 @@ bool may_compare_candidates(const DataShape& data, const TrainingOptions& option
 std::vector<NetworkRecipe> listed_networks(const DataShape& data, const TrainingOptions& options) {
   const NetworkRecipe for_text = text_network(data, options.effort);
   if (has_only_text(data)) {
-    return {for_text};
+    if (!may_compare_candidates(data, options) || data.outputs > ml::kCrossLabelsMax ||
+        options.values.contains("activation")) {
+      return {for_text};
+    }
+    if (options.effort == Effort::kFast) {
+      return {ml::has_classes(data.objective) ? linear_text_model(data) : for_text};
+    }
+    return {for_text, linear_text_model(data)};
   }
   if (options.effort == Effort::kFast) {
     return {fast_network(data)};
@@ -75,9 +83,7 @@ ml::Portfolio large_table_portfolio(const DataShape& data,
                                     std::vector<ml::TrainingConfig>& rules) {
   constexpr std::uint32_t kFolds = 16;
   const std::uint32_t usual = training_shard_count(data, options) > 1 ? 1 : 2;
-  const std::uint32_t members = options.given.contains("members") ? options.rule.members
-                                : options.is_thorough()           ? 4 * usual
-                                                                  : usual;
+  const std::uint32_t members = large_table_members(data, options);
   for (ml::TrainingConfig& rule : rules) {
     rule.members = std::min(std::max(members, kFolds), data.folds_max);
   }

@@ -38,6 +38,7 @@ struct DataShape {
   std::size_t columns = 0;                    ///< The number of feature columns.
   ml::InputLayout inputs{};                   ///< Empty unless the rows are compact.
   std::vector<std::size_t> day_fields{};  ///< The fields of `inputs` that identify a date's day.
+  std::size_t derived_fields = 0;         ///< The last fields of `inputs` hold derived columns.
   // A candidate takes the first of the cross inputs; see ml::InputLayout::cross_inputs.
   std::uint32_t category_inputs = 0;  ///< Those of the columns with many categories.
   std::uint32_t single_inputs = 0;    ///< Also those of the numbers and dates that are codes.

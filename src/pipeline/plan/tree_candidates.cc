@@ -105,7 +105,8 @@ ml::TreeConfig make_trees(const TreeRecipe& recipe,
   // The members draw different rows, so together they learn from all.
   config.rows_max = is_large(data) ? UINT32_MAX : std::max(25'000U, 100'000 / trees);
   // In a small table, searching the bins takes more time than filling them.
-  const std::uint32_t bins = count_fields(config.inputs, InputEncoding::kNumber) > 20 ? 63 : 255;
+  const std::uint32_t bins =
+      count_fields(without_derived(data).inputs, InputEncoding::kNumber) > 20 ? 63 : 255;
   config.bins = recipe.bins > 0 ? recipe.bins : bins;
   config.depth = recipe.depth;
   config.column_fraction = recipe.column_fraction;
@@ -126,7 +127,8 @@ std::vector<TreeRecipe> default_trees(const DataShape& data, const TrainingOptio
       .statistics = is_large(data) ? Statistics::kOfCrosses : Statistics::kOfCategories,
       .nodes_max = 250'000};
   std::vector recipes = {standard};
-  if (compares_crosses(data)) {
+  // For a numeric target, the network that reads the crosses gains as much in a third of the time.
+  if (compares_crosses(data) && (ml::has_classes(data.objective) || !options.learners.empty())) {
     recipes.emplace_back(standard).statistics = Statistics::kOfCrosses;
   }
   constexpr std::size_t kColumnsOfWideTable = 40;

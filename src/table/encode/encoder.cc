@@ -18,6 +18,7 @@
 #include "table/column_names.h"
 #include "table/date_text.h"
 #include "table/encode/compact_row.h"
+#include "table/encode/derived_column.h"
 #include "table/read/source/names.h"
 #include "table/unicode.h"
 
@@ -153,6 +154,24 @@ template <class Input>
   }
 }
 
+/// See Encoder::values().
+double operand_of(const EncodedColumn& column,
+                  const CellSource& source,
+                  Cell cell,
+                  std::uint32_t row) {
+  if (const auto* const number = std::get_if<NumericInput>(&column.input)) {
+    return value_for(*number, source, cell, row).value_or(NAN);
+  }
+  const auto index = value_for(std::get<CategoricalInput>(column.input), source, cell, row);
+  return index ? static_cast<double>(*index) : NAN;
+}
+
+const Column& column_named(const Table& table, const std::string& name) {
+  const auto found = std::ranges::find(table.columns, name, &Column::name);
+  require_input(found != table.columns.end(), "the table lacks a column that the model requires");
+  return *found;
+}
+
 Cell decode_value(const NgramInput& /*input*/, const float* /*features*/, TextPool& /*texts*/) {
   return {};
 }
@@ -262,8 +281,14 @@ std::size_t EncodedColumn::features() const {
   return std::visit([](const auto& typed) { return features_of(typed); }, input);
 }
 
-Encoder::Encoder(Header header, std::vector<EncodedColumn> columns, bool is_compact)
-    : header_(std::move(header)), columns_(std::move(columns)), is_compact_(is_compact) {
+Encoder::Encoder(Header header,
+                 std::vector<EncodedColumn> columns,
+                 bool is_compact,
+                 std::vector<DerivedColumn> derived)
+    : header_(std::move(header)),
+      columns_(std::move(columns)),
+      is_compact_(is_compact),
+      derived_(std::move(derived)) {
   std::size_t width = 0;
   for (EncodedColumn& column : columns_) {
     if (auto* const category = std::get_if<CategoricalInput>(&column.input)) {
@@ -272,6 +297,7 @@ Encoder::Encoder(Header header, std::vector<EncodedColumn> columns, bool is_comp
     offsets_.push_back(width);
     width += is_compact ? ml::InputLayout{compact_fields(column)}.row_width() : column.features();
   }
+  derived_offset_ = width;
   features_ = is_compact ? input_layout().row_width() : width;
 }
 
@@ -283,6 +309,9 @@ ml::InputLayout Encoder::input_layout() const {
   for (const EncodedColumn& column : columns_) {
     const std::vector<ml::InputField> fields = compact_fields(column);
     layout.fields.insert(layout.fields.end(), fields.begin(), fields.end());
+  }
+  for (const DerivedColumn& column : derived_) {
+    layout.fields.append_range(compact_fields({"", column.input}));
   }
   if (layout.dense_inputs() == 0) {
     layout.fields.push_back({.encoding = ml::InputEncoding::kDense});
@@ -391,6 +420,7 @@ std::vector<float> Encoder::encode(const Table& table, std::span<const std::uint
         },
         column.input);
   }
+  write_derived(features, [&](std::size_t k) { return values(k, table, rows); });
   return features;
 }
 
@@ -411,7 +441,54 @@ std::vector<float> Encoder::encode(const CellRows& rows,
     }
     to += features_;
   }
+  write_derived(features, [&](std::size_t k) {
+    std::vector<double> operands;
+    for (auto row = static_cast<std::uint32_t>(first); row < first + count; ++row) {
+      operands.push_back(operand_of(
+          columns_[k], {columns_[k].name, rows.texts}, rows.cells[row * columns_.size() + k], row));
+    }
+    return operands;
+  });
   return features;
+}
+
+std::vector<double> Encoder::values(std::size_t column,
+                                    const Table& table,
+                                    std::span<const std::uint32_t> rows) const {
+  const Column& from = column_named(table, columns_[column].name);
+  std::vector<double> operands(rows.size());
+  std::ranges::transform(rows, operands.begin(), [&](std::uint32_t row) {
+    return operand_of(columns_[column], {from.name, from.texts, &from}, from.cells[row], row);
+  });
+  return operands;
+}
+
+void Encoder::update_derived(std::span<float> features) const {
+  write_derived(features, [&](std::size_t k) {
+    std::vector<double> operands;
+    TextPool texts;
+    for (std::size_t at = offsets_[k]; at < features.size(); at += features_) {
+      const Cell cell = read_compact(columns_[k], &features[at], texts);
+      operands.push_back(operand_of(columns_[k], {columns_[k].name, texts}, cell, 0));
+    }
+    return operands;
+  });
+}
+
+void Encoder::write_derived(
+    std::span<float> features,
+    const std::function<std::vector<double>(std::size_t)>& values_of) const {
+  std::size_t offset = derived_offset_;
+  for (const DerivedColumn& column : derived_) {
+    const std::vector<double> values =
+        derived_values(column, values_of(column.left), values_of(column.right));
+    for (std::size_t row = 0; row < values.size(); ++row) {
+      write_compact(column.input,
+                    std::isfinite(values[row]) ? std::optional(values[row]) : std::nullopt,
+                    &features[row * features_ + offset]);
+    }
+    offset += column.input.has_missing_indicator ? 2 : 1;
+  }
 }
 
 Table Encoder::decode(std::span<const float> features) const {

@@ -110,6 +110,21 @@ struct EncodedColumn {
   friend bool operator==(const EncodedColumn&, const EncodedColumn&) = default;
 };
 
+/// A number that is computed from two feature columns, and then encoded like a numeric column. It
+/// is missing if an operand is missing, or if the result is not finite.
+struct DerivedColumn {
+  enum class Operation : std::uint8_t { kRatio, kDifference, kProduct, kSum };
+
+  Operation operation = Operation::kRatio;
+  std::uint32_t left = 0;   ///< The index of a number or date in Encoder::columns().
+  std::uint32_t right = 0;  ///< Likewise, or that of a category, which stands for its mean.
+  /// If `right` is a category: the mean of `left` for each of its values, and then for any other.
+  std::vector<float> means{};
+  NumericInput input{};  ///< Has no codes and no periods.
+
+  friend bool operator==(const DerivedColumn&, const DerivedColumn&) = default;
+};
+
 /// Categorical columns with more values than this are not one-hot encoded by default.
 inline constexpr std::uint32_t kOneHotCategoriesMax = 32;
 /// The bound on the magnitude of a standardised number in a compact row.
@@ -177,6 +192,9 @@ struct EncoderOptions {
   std::function<std::vector<ValueFrequency>(std::size_t column)> frequencies{};
 };
 
+/// Fits the encoding of numbers that are not a table's column. Those not finite are missing.
+[[nodiscard]] NumericInput fitted_number(std::vector<double> values, const EncoderOptions& options);
+
 /// Lightweight row storage for prediction requests, where building a Table would take longer than
 /// the prediction itself.
 struct CellRows {
@@ -191,7 +209,11 @@ struct CellRows {
 class Encoder {
  public:
   Encoder() = default;
-  Encoder(Header header, std::vector<EncodedColumn> columns, bool is_compact = false);
+  /// Only a compact encoder can have `derived` columns, whose fields follow those of `columns`.
+  Encoder(Header header,
+          std::vector<EncodedColumn> columns,
+          bool is_compact = false,
+          std::vector<DerivedColumn> derived = {});
 
   /// Returns the identity encoder, for models saved without an encoder. It describes a headerless
   /// table of `features` numeric columns, passed through unchanged, followed by `targets` labels.
@@ -213,10 +235,13 @@ class Encoder {
   [[nodiscard]] ml::InputLayout input_layout() const;
   [[nodiscard]] const Header& header() const { return header_; }
   [[nodiscard]] const std::vector<EncodedColumn>& columns() const { return columns_; }
+  [[nodiscard]] const std::vector<DerivedColumn>& derived() const { return derived_; }
   /// Returns the number of features in an encoded row.
   [[nodiscard]] std::size_t features() const { return features_; }
   /// Returns where each column begins in an encoded row.
   [[nodiscard]] const std::vector<std::size_t>& offsets() const { return offsets_; }
+  /// Returns where the columns end in an encoded row, and any derived columns begin.
+  [[nodiscard]] std::size_t derived_offset() const { return derived_offset_; }
 
   /// Assigns the training column names to the columns of `table` by position. `table` may contain
   /// all training columns, all except the labels, or only the feature columns. Throws
@@ -234,6 +259,14 @@ class Encoder {
   [[nodiscard]] std::vector<float> encode(const CellRows& rows,
                                           std::size_t first,
                                           std::size_t count) const;
+  /// Returns the number or the seconds of a column in each of the `rows`, or else the index of its
+  /// category. Missing and unknown values are NaN. Throws like encode(). The column is not a text.
+  [[nodiscard]] std::vector<double> values(std::size_t column,
+                                           const Table& table,
+                                           std::span<const std::uint32_t> rows) const;
+  /// Computes the derived columns of encoded rows again, after their other features have changed.
+  /// The operands have the precision of decode().
+  void update_derived(std::span<float> features) const;
   /// Converts encoded feature vectors back to approximate table values. Numbers are recovered to
   /// float precision, dates as seconds, and texts and "other" categories as missing values.
   [[nodiscard]] Table decode(std::span<const float> features) const;
@@ -247,10 +280,16 @@ class Encoder {
   friend bool operator==(const Encoder&, const Encoder&) = default;
 
  private:
+  /// Writes the derived columns of encoded rows. `values_of` returns the values() of a column.
+  void write_derived(std::span<float> features,
+                     const std::function<std::vector<double>(std::size_t)>& values_of) const;
+
   Header header_;
   std::vector<EncodedColumn> columns_;
   bool is_compact_ = false;
+  std::vector<DerivedColumn> derived_;
   std::vector<std::size_t> offsets_;  // Of each column within an encoded row.
+  std::size_t derived_offset_ = 0;
   std::size_t features_ = 0;
 };
 

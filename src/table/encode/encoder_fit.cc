@@ -378,6 +378,19 @@ std::size_t columns_sharing_limit(const Schema& schema, ColumnType type, std::ui
 
 }  // namespace
 
+NumericInput fitted_number(std::vector<double> values, const EncoderOptions& options) {
+  const std::size_t missing = std::erase_if(values, [](double x) { return !std::isfinite(x); });
+  std::ranges::sort(values);
+  Counts counts;
+  for (const double value : values) {
+    if (counts.empty() || counts.back().first != value) {
+      counts.emplace_back(value + 0.0, 0);  // The sum turns -0 into 0.
+    }
+    ++counts.back().second;
+  }
+  return number_input(counts, missing, options);
+}
+
 Encoder Encoder::fitted(const Table& table,
                         const Schema& schema,
                         std::span<const std::uint32_t> rows,

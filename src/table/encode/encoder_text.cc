@@ -1,6 +1,7 @@
 // JSON serialisation of Encoder. The keys are part of the model file format and must not change.
 #include <algorithm>
 #include <cmath>
+#include <limits>
 #include <set>
 #include <string>
 #include <utility>
@@ -10,6 +11,7 @@
 
 #include "base/error.h"
 #include "base/json_text.h"
+#include "table/encode/derived_column.h"
 #include "table/encode/encoder.h"
 
 namespace gradmill::table {
@@ -54,7 +56,18 @@ ordered_json in_json(const NgramInput& input) {
   return {{"type", "text"},
           {"term_hashes", input.terms.text()},
           {"idf", input.idf},
-          {"slots", input.slots}};
+          {"slots", input.slots},
+          {"counts", input.counts_terms}};
+}
+
+ordered_json in_json(const DerivedColumn& column) {
+  ordered_json json = {
+      {"operation", enum_names(column.operation).at(std::to_underlying(column.operation))},
+      {"left", column.left},
+      {"right", column.right},
+      {"means", column.means}};
+  json.update(in_json(column.input));
+  return json;
 }
 
 ordered_json in_json(const CategoricalInput& input) {
@@ -135,6 +148,7 @@ decltype(EncodedColumn::input) input_from(const nlohmann::json& json) {
     json.at("idf").get_to(input.idf);
     const nlohmann::json& slots = json.at("slots");
     input.slots = slots.is_number_unsigned() ? slots.get<std::uint32_t>() : 0;
+    input.counts_terms = json.value("counts", false);
     return input;
   }
   if (json.at("type") == "category") {
@@ -155,6 +169,32 @@ decltype(EncodedColumn::input) input_from(const nlohmann::json& json) {
       .missing_markers = json.value("missing_markers", std::vector<std::uint32_t>()),
       .clock = named_value<NumericInput::Clock>(
           kClockNames, json.value("clock", json.at("type") == "date" ? "instant" : "local"))};
+}
+
+DerivedColumn derived_from(const nlohmann::json& json, std::span<const EncodedColumn> columns) {
+  constexpr const char* kCorrupt = "the model's encoder is corrupt";
+  const auto index = [&](const char* key) {
+    require_input(json.at(key).is_number_unsigned() && json.at(key) < columns.size(), kCorrupt);
+    return json.at(key).get<std::uint32_t>();
+  };
+  require_input(json.at("type") == "number", kCorrupt);
+  DerivedColumn column = {.operation = named_value<DerivedColumn::Operation>(
+                              enum_names(DerivedColumn::Operation()), json.at("operation")),
+                          .left = index("left"),
+                          .right = index("right"),
+                          .input = std::get<NumericInput>(input_from(json))};
+  for (const double mean : json.at("means").get<std::vector<double>>()) {
+    require_input(std::abs(mean) <= std::numeric_limits<float>::max(), kCorrupt);
+    column.means.push_back(static_cast<float>(mean));
+  }
+  const auto* const category = std::get_if<CategoricalInput>(&columns[column.right].input);
+  require_input(
+      can_derive(column.operation, columns[column.left], columns[column.right]) &&
+          column.means.size() == (category != nullptr ? category->values.size() + 1 : 0) &&
+          is_usable(column.input) && column.input.date_format.empty() &&
+          column.input.codes.empty() && column.input.periods.empty(),
+      kCorrupt);
+  return column;
 }
 
 /// Rejects deeply nested JSON, which would use excessive memory. This is a separate pass that
@@ -183,6 +223,9 @@ std::string Encoder::text() const {
                       {"inputs", std::move(list)}};
   if (is_compact_) {
     all["compact"] = true;
+  }
+  for (const DerivedColumn& column : derived_) {
+    all["derived"].push_back(in_json(column));
   }
   if (!header_.identifiers.empty()) {
     all["identifiers"] = header_.identifiers;
@@ -217,6 +260,7 @@ std::string Encoder::text() const {
 
 Encoder Encoder::from_text(std::string_view text) {
   std::vector<EncodedColumn> columns;
+  std::vector<DerivedColumn> derived;
   Header header;
   bool is_compact = false;
   try {
@@ -249,6 +293,10 @@ Encoder Encoder::from_text(std::string_view text) {
     for (const nlohmann::json& json : all.at("inputs")) {
       columns.push_back({json.at("name").get<std::string>(), input_from(json)});
     }
+    for (const nlohmann::json& json : all.value("derived", nlohmann::json::array())) {
+      require_input(is_compact, "the model's encoder is corrupt");
+      derived.push_back(derived_from(json, columns));
+    }
   } catch (const nlohmann::json::exception&) {
     throw invalid_input("the model's encoder is corrupt");
   }
@@ -268,7 +316,7 @@ Encoder Encoder::from_text(std::string_view text) {
       throw invalid_input("the model's encoder is corrupt");
     }
   }
-  return {std::move(header), std::move(columns), is_compact};
+  return {std::move(header), std::move(columns), is_compact, std::move(derived)};
 }
 
 }  // namespace gradmill::table

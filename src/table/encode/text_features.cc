@@ -5,6 +5,7 @@
 #include <cmath>
 #include <cstddef>
 #include <functional>
+#include <ranges>
 #include <unordered_map>
 #include <utility>
 
@@ -195,24 +196,34 @@ void NgramInput::encode(std::string_view text, std::span<float> pairs) const {
       found.push_back(*index);
     }
   });
-  std::sort(found.begin(), found.end());
-  found.erase(std::unique(found.begin(), found.end()), found.end());
-  if (found.size() > slots) {
-    std::ranges::stable_sort(found, std::greater(), [&](std::size_t index) {
-      return std::pair(terms.is_word(index), idf[index]);
+  std::ranges::sort(found);
+  struct WeightedTerm {
+    std::size_t index;
+    double weight;
+  };
+  std::vector<WeightedTerm> kept;
+  for (const auto repeats : found | std::views::chunk_by(std::equal_to())) {
+    const double factor = counts_terms && repeats.size() > 1
+                              ? 1 + ml::exact_log(static_cast<double>(repeats.size()))
+                              : 1;
+    kept.push_back({repeats.front(), factor * idf[repeats.front()]});
+  }
+  if (kept.size() > slots) {
+    std::ranges::stable_sort(kept, std::greater(), [&](const WeightedTerm& term) {
+      return std::pair(terms.is_word(term.index), term.weight);
     });
-    found.resize(slots);
-    std::sort(found.begin(), found.end());
+    kept.resize(slots);
+    std::ranges::sort(kept, {}, &WeightedTerm::index);
   }
   double squares = 0;
-  for (const std::size_t index : found) {
-    squares += double{idf[index]} * idf[index];
+  for (const WeightedTerm& term : kept) {
+    squares += term.weight * term.weight;
   }
   const double norm = std::sqrt(squares);
   std::fill(pairs.begin(), pairs.end(), 0.0F);
-  for (std::size_t n = 0; n < found.size(); ++n) {
-    pairs[2 * n] = static_cast<float>(found[n] + 1);
-    pairs[2 * n + 1] = static_cast<float>(idf[found[n]] / norm);
+  for (std::size_t n = 0; n < kept.size(); ++n) {
+    pairs[2 * n] = static_cast<float>(kept[n].index + 1);
+    pairs[2 * n + 1] = static_cast<float>(kept[n].weight / norm);
   }
 }
 

@@ -46,7 +46,10 @@ struct NgramInput {
 
   HashedTerms terms{};       ///< In the bytewise order of the terms. An id is an index plus 1.
   std::vector<float> idf{};  ///< The inverse document frequency of each term.
-  std::uint32_t slots = 1;   ///< A text with more terms keeps words first, then rare terms.
+  std::uint32_t slots = 1;   ///< A text with more terms keeps words first, then heavy terms.
+  /// Whether a term that occurs n times weighs (1 + ln n) times its IDF. In the models of versions
+  /// 0.3 and 0.4, it weighs its IDF.
+  bool counts_terms = true;
 
   /// Keeps the `terms_max` most frequent terms that occur in at least two of `rows`. A long
   /// column is sampled by content, so the order of the rows does not matter. If most texts are

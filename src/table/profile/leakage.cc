@@ -5,6 +5,7 @@
 #include <cmath>
 #include <map>
 #include <numeric>
+#include <ranges>
 #include <span>
 #include <tuple>
 
@@ -254,27 +255,33 @@ class SingleColumnTest {
   std::size_t exceptions_ = 0;  // How many of the largest losses are ignored.
 };
 
-}  // namespace
+/// Returns leakage_sample() of a bounded number of rows, because it takes memory for every row.
+std::vector<FoldedRow> bounded_leakage_sample(const Table& table, const Schema& schema) {
+  constexpr std::size_t kRowsMax = 1U << 17U;  // Training plans with at most so many.
+  if (table.rows() <= kRowsMax) {
+    return leakage_sample(table, schema);
+  }
+  const std::size_t step = table.rows() / (kRowsMax / 4);
+  std::vector<std::uint32_t> rows(table.rows() / step);
+  for (std::size_t n = 0; n < rows.size(); ++n) {
+    rows[n] = static_cast<std::uint32_t>(n * step + n % step);  // Labels may alternate.
+  }
+  std::vector<FoldedRow> sample = leakage_sample(select_rows(table, rows), schema);
+  for (FoldedRow& sampled : sample) {
+    sampled.row = rows[sampled.row];
+  }
+  return sample;
+}
 
-std::vector<std::size_t> find_leaking_columns(const Table& table, const Schema& schema) {
+/// Returns a test for each of the first labels, or none if the sample is too small.
+std::vector<SingleColumnTest> tests_of_labels(const Table& table,
+                                              const Schema& schema,
+                                              std::span<const FoldedRow> sample) {
   constexpr std::size_t kRowsMin = 16;
   constexpr std::size_t kTargetsMax = 8;
-  // Choosing the sample takes memory for every row. Training plans with at most so many.
-  if (constexpr std::size_t kRowsMax = 1U << 17U; table.rows() > kRowsMax) {
-    const std::size_t step = table.rows() / (kRowsMax / 4);
-    std::vector<std::uint32_t> rows(table.rows() / step);
-    for (std::size_t n = 0; n < rows.size(); ++n) {
-      rows[n] = static_cast<std::uint32_t>(n * step + n % step);  // Labels may alternate.
-    }
-    return find_leaking_columns(select_rows(table, rows), schema);
-  }
-  const std::vector<FoldedRow> sample = leakage_sample(table, schema);
-  if (sample.size() < kRowsMin) {
-    return {};
-  }
   std::vector<SingleColumnTest> tests;
   for (const std::size_t n :
-       std::span(schema.targets).first(std::min(schema.targets.size(), kTargetsMax))) {
+       schema.targets | std::views::take(sample.size() < kRowsMin ? 0 : kTargetsMax)) {
     std::vector<double> labels =
         sampled_values(table.columns[n], {}, sample, !schema.has_classes());
     if (!schema.has_classes()) {
@@ -282,19 +289,48 @@ std::vector<std::size_t> find_leaking_columns(const Table& table, const Schema& 
     }
     tests.emplace_back(sample, std::move(labels), schema.has_classes());
   }
+  return tests;
+}
+
+bool fails_any(std::span<const SingleColumnTest> tests,
+               std::span<const double> values,
+               bool is_ordered) {
+  return std::ranges::any_of(
+      tests, [&](const SingleColumnTest& test) { return test.is_leak(values, is_ordered); });
+}
+
+}  // namespace
+
+std::vector<std::size_t> find_leaking_columns(const Table& table, const Schema& schema) {
+  const std::vector<FoldedRow> sample = bounded_leakage_sample(table, schema);
+  const std::vector<SingleColumnTest> tests = tests_of_labels(table, schema, sample);
   std::vector<std::size_t> leaking;
   for (std::size_t n = 0; n < table.columns.size(); ++n) {
     if (schema.is_feature(n)) {
       const ColumnSummary& summary = schema.columns[n];
       const bool is_ordered =
           summary.type != ColumnType::kCategory && !needs_embedding(summary.type);
-      const std::vector<double> values =
-          sampled_values(table.columns[n], summary, sample, is_ordered);
-      if (std::ranges::any_of(tests, [&](const SingleColumnTest& test) {
-            return test.is_leak(values, is_ordered);
-          })) {
+      if (fails_any(
+              tests, sampled_values(table.columns[n], summary, sample, is_ordered), is_ordered)) {
         leaking.push_back(n);
       }
+    }
+  }
+  return leaking;
+}
+
+std::vector<std::size_t> find_leaking_values(const Table& table,
+                                             const Schema& schema,
+                                             std::size_t count,
+                                             const ValuesOfRows& values_of) {
+  const std::vector<FoldedRow> sample = bounded_leakage_sample(table, schema);
+  const std::vector<SingleColumnTest> tests = tests_of_labels(table, schema, sample);
+  std::vector<std::uint32_t> rows(sample.size());
+  std::ranges::transform(sample, rows.begin(), &FoldedRow::row);
+  std::vector<std::size_t> leaking;
+  for (std::size_t n = 0; n < count; ++n) {
+    if (fails_any(tests, values_of(n, rows), /*is_ordered=*/true)) {
+      leaking.push_back(n);
     }
   }
   return leaking;

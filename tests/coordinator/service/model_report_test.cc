@@ -103,6 +103,7 @@ TEST_F(ModelReportTest, DescribesATrainedVersion) {
                              {{{"round", 1}, {"validation_error", 0.5}},
                               {{"round", 3}, {"validation_error", 0.25}}}},
                             {"crosses", nlohmann::json::array()},
+                            {"derived_columns", nlohmann::json::array()},
                             {"confusion",
                              {{"classes", 2},
                               {"counts",

@@ -133,6 +133,7 @@ function Lineage({ model }: { model: Api["ModelDetails"] }) {
             Members: membersText(model),
           }),
           ...(model.crosses.length > 0 && { Crosses: model.crosses.join("; ") }),
+          ...(model.derived_columns.length > 0 && { "Derived columns": model.derived_columns.join("; ") }),
           ...Object.fromEntries(Object.entries(model.options).map(([name, value]) => [optionCaption(name), value])),
           File: bytes(model.file_bytes),
         }}

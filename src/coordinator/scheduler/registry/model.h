@@ -68,6 +68,7 @@ struct ModelLineage {
   bool suspects_leak = false;
   std::string split{};
   std::vector<std::string> crosses{};
+  std::vector<std::string> derived_columns{};
   std::string leaderboard{};  ///< See encode_leaderboard(). An import has no times.
   std::string data{};         ///< See RunInfo.
   std::uint64_t rows = 0;     ///< The training rows; 0 if unknown.
