@@ -345,9 +345,8 @@ std::optional<DateTime> parse_date(std::string_view text, std::string_view forma
     return time;
   }
   for (const std::string_view plain : kPlainDates) {
-    if (!(plain.starts_with("%d.") && format.starts_with("%m.")) &&
-        (time = parse_date_as(text, plain))) {
-      break;
+    if (!time && !(plain.starts_with("%d.") && format.starts_with("%m."))) {
+      time = parse_date_as(text, plain);
     }
   }
   return time;

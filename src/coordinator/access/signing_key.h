@@ -9,7 +9,7 @@
 #include <nlohmann/json_fwd.hpp>
 
 namespace jwt::algorithm {
-struct es256;
+struct es256;  // NOLINT(readability-identifier-naming): jwt-cpp names it
 }
 
 namespace gradmill::coordinator {

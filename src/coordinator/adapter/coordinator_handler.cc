@@ -55,7 +55,7 @@ class CoordinatorHandler final : public CheckedHandler,
       refusal.message =
           "this cluster serves only the local account that started it; use that account, or share "
           "the cluster over TLS with gradmill up --host HOST or the coordinator's --auto-tls";
-      throw refusal;
+      throw wire::NotAllowed(std::move(refusal));
     }
   }
 

@@ -194,15 +194,20 @@ bool has_options(const Job& job, const SubmitOptions& options) {
          job.options.nodes == options.nodes && job.options.output == options.output;
 }
 
+/// The checks that need no state of the coordinator.
+void check_submission(const JobSpecification& specification, const SubmitOptions& options) {
+  check_specification(specification);
+  evaluation::check_model_fits_file(specification);
+  check_submit_options(options, specification);
+}
+
 }  // namespace
 
 std::vector<Digest> Submissions::submit(const std::string& id,
                                         const JobSpecification& specification,
                                         const SubmitOptions& options,
                                         const std::string& call) {
-  check_specification(specification);
-  evaluation::check_model_fits_file(specification);
-  check_submit_options(options, specification);
+  check_submission(specification, options);
   const auto shared = std::make_shared<JobSpecification>(specification);
   const std::vector<BlobRef> blobs = options.with_own_blobs(shared->blobs());
   const auto submitted = [&] {

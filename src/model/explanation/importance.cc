@@ -67,15 +67,15 @@ RowPredictions predict_shuffled(const RowMixer& mixer,
   return predictions;
 }
 
-/// Returns the log loss or RMSE of `sample` when the features from `first` to `end` of each row are
-/// those of its donor. The result is NaN after an overflow.
+/// Returns the log loss or RMSE of `sample` when a half-open range of the `features` of each row
+/// are those of its donor. The result is NaN after an overflow.
 double shuffled_loss(ml::Predictor& predictor,
                      const ml::Problem& problem,
                      const table::Encoder& encoder,
                      const ml::Shard& sample,
                      const Rows& donors,
-                     std::size_t first,
-                     std::size_t end) {
+                     std::pair<std::size_t, std::size_t> features) {
+  const auto [first, end] = features;
   const std::size_t width = problem.outputs;
   std::vector<double> outputs(sample.rows * width);
   std::visit(
@@ -180,7 +180,8 @@ std::optional<ImportanceResult> sampled_importance(const formats::ModelFile& fil
     const ml::Shard sample = formats::decode_rows(view, repeat, rows, view.rows / rows);
     const Rows donors = random_sample(rows_from(0, rows), rows, random);
     const auto loss = [&](std::size_t first, std::size_t end) {
-      return shuffled_loss(predictor, file.problem, signature.encoder, sample, donors, first, end);
+      return shuffled_loss(
+          predictor, file.problem, signature.encoder, sample, donors, {first, end});
     };
     const double before = loss(0, 0);
     for (std::size_t k = 0; k < columns; ++k) {

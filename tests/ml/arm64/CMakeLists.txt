@@ -4,7 +4,7 @@
 cmake_minimum_required(VERSION 4.4)
 get_filename_component(root ../../.. ABSOLUTE)
 file(REAL_PATH "${root}/build/conda" conda)
-set(CMAKE_TOOLCHAIN_FILE "" CACHE FILEPATH "The environment names that of x86-64")
+set(CMAKE_TOOLCHAIN_FILE "" CACHE FILEPATH "The environment names that of x86-64" FORCE)
 set(CMAKE_SYSTEM_NAME Linux)
 set(CMAKE_SYSTEM_PROCESSOR aarch64)
 set(CMAKE_C_COMPILER "${CROSS_PREFIX}/bin/aarch64-conda-linux-gnu-gcc")

@@ -41,6 +41,7 @@ std::vector<FileDownload> input_downloads(CoordinatorClient& link,
   std::vector<FileDownload> files = directory_downloads(link, {.prefix = input.name + '/'}, local);
   const auto paths_of = [](const std::vector<FileDownload>& downloads) {
     std::vector<std::string> paths;
+    paths.reserve(downloads.size());
     for (const FileDownload& download : downloads) {
       paths.push_back(std::string(kStoreScheme) + download.file.name);
     }
