@@ -282,7 +282,9 @@ TEST(OnnxRuntime, MatchesNativePredictionsOnEachTestTable) {
     // Skip the directory's documentation, its generator script and the Excel workbook.
     if (!path.ends_with(".md") && !path.ends_with(".sh") && !path.ends_with(".xlsx")) {
       SCOPED_TRACE(path);
-      EXPECT_NO_THROW(compare(table::read_table({&path, 1}),
+      table::ReadOptions options;
+      options.format.encoding = path.ends_with("excel_german.csv") ? "cp1252" : "";
+      EXPECT_NO_THROW(compare(table::read_table({&path, 1}, options),
                               {.options = {.bins = 4, .min_category_rows = 1}, .members = 2}));
       ++tables;
     }
