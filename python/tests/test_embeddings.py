@@ -46,11 +46,11 @@ def sales(rows, seed):
 
 
 @pytest.mark.parametrize("strategy", ["ensemble", "rounds"])
-def test_a_large_vocabulary_keeps_the_embeddings_that_matter(strategy, tmp_path):
+def test_embeddings_take_a_byte_per_value(strategy, tmp_path):
     options = {"hidden_layer_sizes": (128,), "epochs": 8, "n_estimators": 4, "strategy": strategy}
     model = fit(gradmill.AutoRegressor, *sales(24_000, seed=1), **options)
     model.save(tmp_path / "m.safetensors")
-    assert (tmp_path / "m.safetensors").stat().st_size < 2e6  # As floats, they have 13 MB.
+    assert (tmp_path / "m.safetensors").stat().st_size < 4.5e6  # As floats, they have 13 MB.
     rows, amount = sales(2000, seed=2)
     predicted = gradmill.load(tmp_path / "m.safetensors").predict(rows)
     error = np.sqrt(np.mean((predicted - amount) ** 2))

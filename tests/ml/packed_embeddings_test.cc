@@ -36,6 +36,16 @@ TEST(PackedEmbeddings, RoundEachValueOnceAndByLittle) {
   }
 }
 
+TEST(PackedEmbeddings, KeepTheRowsThatMatterMost) {
+  TrainingConfig rule;
+  rule.topology.units = {1, 1};
+  rule.inputs.fields = {{}, {.encoding = InputEncoding::kEmbedding, .vocabulary = 3}};
+  rule.embeddings_kept = 2;
+  std::vector<float> parameters = {0.1F, 0.2F, 1, -2, 0.5F};
+  prune_embeddings(rule, std::vector<float>{1, 1, 100}, parameters);
+  EXPECT_EQ(parameters, (std::vector<float>{0.1F, 0.2F, 0, -2, 0.5F}));
+}
+
 TEST(PackedEmbeddings, RefuseBytesOfAnotherSizeOrRange) {
   std::vector<float> values(4);
   EXPECT_NO_THROW((PackedEmbeddings{"\x80\x80", "abcd"}.unpack(values)));

@@ -208,24 +208,27 @@ class CandidateBuilder {
     units.push_back(data_.outputs);
   }
 
-  /// The embeddings of all members may take a few bytes for each id in the training data.
+  /// The terms of all members may take a few bytes for each term in the training data. Categories
+  /// are all kept, because a row has only one, and a network cannot make up for its loss.
   void limit_embeddings() {
-    constexpr double kBytesPerId = 4;
+    constexpr double kBytesPerTerm = 4;
     constexpr double kBytesMin = 1.5e6;
     constexpr double kBytesMax = 12e6;
-    double ids = 0;
-    for (const ml::InputField& field : rule_.inputs.fields) {
-      ids += field.has_embeddings() ? (field.width + 1) / 2 : 0;
-    }
-    if (ids == 0 || rule_.precision != ml::Precision::kFloat) {
+    if (rule_.inputs.embedding_rows() == 0 || rule_.precision != ml::Precision::kFloat) {
       return;
     }
+    double terms = 0;
+    double categories = 0;
+    for (const ml::InputField& field : rule_.inputs.fields) {
+      terms += field.encoding == InputEncoding::kBag ? field.width / 2.0 : 0;
+      categories += field.encoding == InputEncoding::kEmbedding ? field.vocabulary : 0;
+    }
     const double bytes =
-        std::clamp(kBytesPerId * ids * static_cast<double>(data_.rows), kBytesMin, kBytesMax);
+        std::clamp(kBytesPerTerm * terms * static_cast<double>(data_.rows), kBytesMin, kBytesMax);
     const std::uint32_t members =
         is_large(data_) ? large_table_members(data_, options_) : rule_.members;
-    rule_.embeddings_kept =
-        static_cast<std::uint32_t>(std::max(1.0, bytes / members / rule_.topology.units[1]));
+    rule_.embeddings_kept = static_cast<std::uint32_t>(
+        categories + std::max(1.0, bytes / members / rule_.topology.units[1]));
   }
 
   const DataShape& data_;
